@@ -172,6 +172,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/key/importer.c src/cli/key/importer.h \
 	src/cli/key/key.c \
 	src/cli/key/names.c src/cli/key/names.h \
+	src/cli/key/pending.c src/cli/key/pending.h \
 	src/cli/key/restrict.c \
 	src/cli/key/state.c \
 	src/cli/key/trust.c src/cli/key/trust.h \

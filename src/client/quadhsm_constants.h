@@ -157,6 +157,7 @@ enum quadhsm_attribute_type {
 #define QUADHSM_CKA_HIGHEST_VERSION 0xD1480016UL /* number: the highest that was ever given */
 #define QUADHSM_CKA_GENERATION 0xD1480017UL      /* number: changes with a restore or recovery */
 #define QUADHSM_CKA_REMOVED 0xD1480018UL         /* opaque bytes about removed versions */
+#define QUADHSM_CKA_PENDING 0xD148001FUL /* flag, read-only: the version was never the newest */
 /* The bytes by which the nodes tie versions to their name. */
 #define QUADHSM_CKA_SERIES 0xD1480020UL
 /* The SHA-256 of an AES key that can be handed out. The nodes set it. */

@@ -128,6 +128,11 @@ bool named_is_at(const struct object *key, struct named_place place)
            bytes_compare(named_name(key), named_name(place.member)) == 0;
 }
 
+bool named_is_pending(const struct object *head, const struct object *key)
+{
+    return named_version(key) > named_version(head) && object_flag(key, CKA_QUADHSM_PENDING);
+}
+
 struct bytes named_place_bytes(struct named_place place, uint8_t room[NAMED_PLACE_ROOM])
 {
     struct bytes name = named_name(place.member);
@@ -192,6 +197,22 @@ uint64_t named_next_number(const struct object *head, uint64_t generation, uint6
 
 /* ---- judging ---- */
 
+const char *named_explain_pending(const struct object *key)
+{
+    char name[NAMED_FULL_NAME_ROOM];
+
+    return explain_text("version %" PRIu64 " is pending: use the newest version, or first run "
+                        "quadhsm key rotate %s --promote",
+                        named_version(key), named_full_name(key, name));
+}
+
+static bool protects_data(enum object_use use)
+{
+    return use == OBJECT_ENCRYPT || use == OBJECT_WRAP || use == OBJECT_ENCAPSULATE;
+}
+
+/* A pending version signs the request for its certificate. It protects no data, so that its owner
+ * can give it up. */
 QH_RESULT named_may(const struct object *head, const struct object *key, enum object_use use,
                     bool was_newest, const char **ret_why)
 {
@@ -217,6 +238,10 @@ QH_RESULT named_may(const struct object *head, const struct object *key, enum ob
                                 "use the newest version, or allow this one with quadhsm key set "
                                 "%s --min-encrypt-version",
                                 version, named_full_name(head, name));
+        return QH_EKEYUSE;
+    }
+    if (!was_newest && protects_data(use) && named_is_pending(head, key)) {
+        *ret_why = named_explain_pending(key);
         return QH_EKEYUSE;
     }
     return QH_OK;
@@ -303,12 +328,16 @@ void named_retire(struct amendment *amendment, struct named_place place)
     amendment_put(amendment, CKA_LABEL, retired_label(place, room));
 }
 
-bool named_is_retired(const struct object *key)
+bool named_is_retired_label(const struct object *key, struct bytes label)
 {
     char room[KEY_NAME_LABEL_ROOM];
 
-    return bytes_compare(object_bytes(key, CKA_LABEL),
-                         retired_label(named_beside(key, named_part(key)), room)) == 0;
+    return bytes_compare(label, retired_label(named_beside(key, named_part(key)), room)) == 0;
+}
+
+bool named_is_retired(const struct object *key)
+{
+    return named_is_retired_label(key, object_bytes(key, CKA_LABEL));
 }
 
 void named_join(struct amendment *amendment, struct named_place place)
@@ -397,7 +426,8 @@ QH_RESULT named_make_part(const struct object *key, struct named_place place, co
     if (id != NULL) {
         amendment_put_id(&amendment, id);
     }
-    if (place.part == KEY_NAME_HMAC || place.version < named_version(place.member)) {
+    if (place.part == KEY_NAME_HMAC || place.version < named_version(place.member) ||
+        object_flag(key, CKA_QUADHSM_PENDING)) {
         named_retire(&amendment, place);
     } else if (object_bytes(key, CKA_LABEL).size == 0) {
         amendment_put(&amendment, CKA_LABEL, named_name(place.member));

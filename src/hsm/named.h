@@ -14,6 +14,10 @@
  * that applications know. CKA_QUADHSM_HIGHEST_VERSION is the highest number that was ever given.
  * That is certain only while the cluster has the generation CKA_QUADHSM_GENERATION.
  *
+ * A rotation in two steps first makes a pending version. Its parts have CKA_QUADHSM_PENDING and the
+ * label NAME:vN, and its number is above the newest one. Only a promotion makes it the newest. The
+ * flag is in the parts, so that the trash and backups keep it.
+ *
  * Pure. Thread: any. */
 #ifndef QH_HSM_NAMED_H
 #define QH_HSM_NAMED_H
@@ -52,6 +56,8 @@ struct named_place {
 /* The place of another part of the version of @key. */
 struct named_place named_beside(const struct object *key, enum key_name_part part);
 bool named_is_at(const struct object *key, struct named_place place);
+/* Is @key a part of a pending version of @head? A later version that overtakes it ends that. */
+bool named_is_pending(const struct object *head, const struct object *key);
 /* Encode a place for an index. */
 struct bytes named_place_bytes(struct named_place place, uint8_t room[NAMED_PLACE_ROOM]);
 
@@ -67,6 +73,8 @@ uint64_t named_next_number(const struct object *head, uint64_t generation, uint6
  * so a rotation since then does not matter. Errors: QH_EKEYUSE, with *ret_why. */
 QH_RESULT named_may(const struct object *head, const struct object *key, enum object_use use,
                     bool was_newest, const char **ret_why);
+/* Why the pending @key is refused. Owns: as explain_text(). */
+const char *named_explain_pending(const struct object *key);
 /* Should the schedule of @head rotate it now? */
 bool named_is_due(const struct object *head, uint64_t now_unix_s);
 
@@ -81,6 +89,8 @@ bool named_same_kind(const struct object *key, const struct object *other);
 void named_retire(struct amendment *amendment, struct named_place place);
 /* Has this part such a label? */
 bool named_is_retired(const struct object *key);
+/* Is @label that label of this part, whichever one the part has now? */
+bool named_is_retired_label(const struct object *key, struct bytes label);
 /* Make a key the part at @place. It gets the folder of the name, and its label stays. */
 void named_join(struct amendment *amendment, struct named_place place);
 /* Make a name object that of @name. */

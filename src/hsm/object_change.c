@@ -121,6 +121,7 @@ static QH_RESULT make_copy(struct draft *draft, const struct object *object,
     draft_remove(draft, CKA_QUADHSM_NAME);
     draft_remove(draft, CKA_QUADHSM_VERSION);
     draft_remove(draft, CKA_QUADHSM_SERIES);
+    draft_remove(draft, CKA_QUADHSM_PENDING);
     draft_remove(draft, NAMED_RETURN_OWNER);
     draft_remove(draft, NAMED_RETURN_FROM_BACKUP);
     draft_remove(draft, NAMED_RETURN_EARLY);

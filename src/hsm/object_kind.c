@@ -58,6 +58,9 @@ unsigned object_format(const struct object *object)
     if (object_attribute(object, CKA_QUADHSM_FORMER_LABEL) != NULL) {
         return formats_version(FEATURE_FORMER_LABELS);
     }
+    if (object_flag(object, CKA_QUADHSM_PENDING)) {
+        return formats_version(FEATURE_PENDING_VERSIONS);
+    }
     if (object_attribute(object, CKA_QUADHSM_FOLDER) != NULL) {
         return formats_version(FEATURE_RIGHTS);
     }

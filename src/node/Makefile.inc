@@ -186,10 +186,12 @@ libqh_node_a_SOURCES = \
 	src/node/object/batch_plan.c src/node/object/batch_plan.h \
 	src/node/object/bury.c src/node/object/bury.h \
 	src/node/object/edits.c src/node/object/edits.h \
+	src/node/object/find_versions.c src/node/object/find_versions.h \
 	src/node/object/handle_find.c \
 	src/node/object/handle_hand_out.c \
 	src/node/object/handle_make.c \
 	src/node/object/handle_object.c \
+	src/node/object/handle_promote.c \
 	src/node/object/handle_use.c \
 	src/node/object/handle_use_stream.c \
 	src/node/object/handle_wrap_derive.c \

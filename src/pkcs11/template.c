@@ -24,6 +24,7 @@ static enum kind other_kind_of(CK_ATTRIBUTE_TYPE type)
     case CKA_QUADHSM_WITH_HMAC:
     case CKA_QUADHSM_HAND_OUT:
     case CKA_QUADHSM_EXPOSED:
+    case CKA_QUADHSM_PENDING:
         return FLAG;
     case CKA_QUADHSM_VERSION:
     case CKA_QUADHSM_STATE:

@@ -91,6 +91,12 @@ OP(KEY_ROTATE)       = {"key_rotate",       CLIENT,  MUST, CO,      CHANGES, COM
     LEADS_TO(USE, OFFICERS),
     .harmless = "The key is not marked, and a setting of the name lets older versions sign and "
                 "encrypt again."},
+OP(KEY_PREPARE)      = {"key_prepare",      CLIENT,  MUST, CO,      CHANGES, COMMIT, IF_NO, .objects = true,
+    LEADS_TO(USE, OFFICERS), .harmless = "The key is not marked, and its newest version stays in service."},
+OP(KEY_PROMOTE)      = {"key_promote",      CLIENT,  MUST, CO,      CHANGES, COMMIT, IF_NO, .restricts = true, .objects = true,
+    LEADS_TO(USE, OFFICERS),
+    .harmless = "Neither version is marked, and a setting of the name lets older versions sign and "
+                "encrypt again."},
 OP(REPLACE)          = {"replace",          CLIENT,  MUST, CO,      CHANGES, COMMIT, IF_NO, .restricts = true, .objects = true,
     .harmless = "It makes a new key, and changes only the label and the tags of one that is not "
                 "marked."},

@@ -91,6 +91,7 @@ static const struct row own[] = {
     APPS("set_attributes ref=$data-name CKA_QUADHSM_MIN_DECRYPT_VERSION:2"),
     APPS("key_name name=fresh key=$aes"), APPS("key_name name=fresh key=$ec/1 public_key=$ec"),
     APPS("key_rotate name=data"), SLOW(3, "key_rotate name=pair"), APPS("key_rotate_due name=due if_revision=$revision/due-name"),
+    APPS("key_prepare name=data"), APPS("key_promote name=next version=2"),
     APPS("destroy id=$aes"), APPS("destroy id=$data-2 if_revision=$revision/data-2"),
     APPS("zeroize key=$aes"), APPS("zeroize pair=$ec pair=$ec/1"), CLUSTER("zeroize key=$vault"), CLUSTER("zeroize cluster=1"),
 

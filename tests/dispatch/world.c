@@ -124,6 +124,8 @@ static const struct line keys[] = {
     {CO, NULL, SECRET "CKA_QUADHSM_NAME:gone"},
     {CO, NULL, SECRET "CKA_QUADHSM_NAME:off"},
     {CO, NULL, SECRET "CKA_QUADHSM_NAME:due CKA_QUADHSM_ROTATE_EVERY:86400"},
+    {CO, NULL, SECRET "CKA_QUADHSM_NAME:next"},
+    {CO, NULL, "key_prepare name=next"},
     PAIR("pair", "EC_EDWARDS", "+CKA_TOKEN CKA_EC_PARAMS:$ed25519", "+CKA_TOKEN CKA_QUADHSM_NAME:pair"),
     NAME_OF("data"), NAME_OF("gone"), NAME_OF("off"), NAME_OF("due"), VERSION("data", "1"), VERSION("data", "2"), VERSION("gone", "1"),
 };

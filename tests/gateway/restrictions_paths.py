@@ -343,6 +343,8 @@ NO_PATH = {
         "KMIP delete_attribute", "KMIP activate", "KMIP revoke"],
     "it removes keys or brings them back, and the table asks again afterwards": ["node destroy", "node kept_restore"],
     "it only removes keys": ["node zeroize", "node partition_init", "Transit DELETE transit/keys/K", "KMIP destroy"],
+    "it is one step of a rotation, and run-two-steps.sh and the unit tests have its restrictions": ["node key_prepare",
+                                                                                                    "node key_promote"],
     "it only asks officers": ["node approval_ask"],
     "it needs OpenSSL 3.5, and opens its key as unwrap does": ["node encapsulate", "node decapsulate"],
     "it shows only attributes": ["Transit LIST transit/keys", "Transit GET transit/keys/K", "KMIP locate", "KMIP get_attributes",

@@ -33,11 +33,17 @@ guide_close
 
 guide_open doc/guides/rotation.md
 run settled quadhsm key destroy data --yes
-run settled guide_sh 'key generate'
+run settled guide_sh 'aes:256 --name data'
 run quadhsm key encrypt data --in release.tar --out first.cms
-run settled guide_sh 'key rotate'
+run settled guide_sh 'key rotate data'
 check "a rotation makes a second version" prints '^ *(v|data:v)?2 ' guide_sh 'key versions'
 check "the name still decrypts old data" cmp release.tar <(quadhsm key decrypt data --in first.cms)
+run settled guide_sh '--name signer'
+run settled guide_sh --prepare
+check "a pending version signs its request" guide_sh 'key request'
+run quadhsm key request signer:v2 --subject /CN=signer --self-signed --out signer.crt
+run settled guide_sh signer.crt
+check "it is promoted" prints 'has version 2 now' settled guide_sh --promote
 run settled guide_sh 'key set'
 check_refused "a retired version decrypts nothing" 1 'version' quadhsm key decrypt data:v1 --in first.cms --out plain
 run settled guide_sh 'key destroy' --yes

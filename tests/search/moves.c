@@ -212,6 +212,8 @@ static const struct move cluster[] = {
 #define VERSION(name, number) AES " +CKA_TOKEN +CKA_PRIVATE +CKA_ENCRYPT +CKA_WRAP CKA_VALUE:$value/own CKA_QUADHSM_NAME:" name " CKA_QUADHSM_VERSION:" number
 #define IMPORT(name, number) {"imports her own key as version " number " of \"" name "\"", "apps", "create " VERSION(name, number), NULL}
 #define ROTATE(name) {"rotates \"" name "\"", "apps", "key_rotate name=" name, NULL}
+#define PREPARE(name) {"makes a pending version of \"" name "\"", "apps", "key_prepare name=" name, NULL}
+#define PROMOTE(name, number) {"promotes version " number " of \"" name "\"", "apps", "key_promote name=" name " version=" number, NULL}
 #define SET(verb, thing, attribute) {verb " \"" thing "\"", "apps", "set_attributes ref=$" thing " " attribute, NULL}
 #define DISABLE(thing) SET("disables", thing, "+CKA_QUADHSM_DISABLED")
 #define ENABLE(thing) SET("enables", thing, "-CKA_QUADHSM_DISABLED")
@@ -240,7 +242,7 @@ static const struct move names[] = {
     {"names \"plain\" \"signer\"", "apps", "key_name name=signer key=$plain", "The name is taken."},
     {"names \"plain\" \"fresh\"", "apps", "key_name name=fresh key=$plain", NULL},
     {"makes the name \"signer\" with another label", "apps", "create !made CKA_LABEL:made " VERSION("signer", "1"), NULL},
-    ROTATE("data"), ROTATE("signer"),
+    ROTATE("data"), ROTATE("signer"), PREPARE("data"), PROMOTE("data", "3"),
     {"imports her own key as version 1 of \"data\"", "apps", "create " VERSION("data", "1"), "Its HMAC key keeps the number."},
     IMPORT("data", "2"), IMPORT("data", "3"), IMPORT("signer", "2"), IMPORT("partner", "1"), IMPORT("fresh", "1"),
 
@@ -311,7 +313,7 @@ static const struct move rights[] = {
     {"unwraps \"fresh\"", "apps", "unwrap " FRESH " unwrapping=$extractable wrapped=$wrapped-by/extractable " KW " " AES, NULL},
     {"replaces \"separate\"", "apps", "replace " MADE " id=$separate " PART " generate.mechanism.type=CKM_AES_KEY_GEN", NULL},
     {"replaces \"plain\"", "apps", "replace " MADE " id=$plain " PART " generate.mechanism.type=CKM_AES_KEY_GEN", NULL},
-    ROTATE("data"), IMPORT("data", "2"),
+    ROTATE("data"), IMPORT("data", "2"), PREPARE("data"), PROMOTE("data", "2"),
 
     /* What patterns match */
     RELABEL("plain", "made-of-plain"), RELABEL("made", "made-for-shop"), RELABEL("made", "made-again"), RELABEL("data:v1", "made-of-data"),

@@ -82,14 +82,14 @@ static const struct thing *meaning_of(const struct survey *survey, uint64_t key_
     return is_live(key) ? key : NULL;
 }
 
-/* The highest version decides, also while the name has no name object. */
+/* The highest version that is not pending decides, also while the name has no name object. */
 static bool is_name_marked(const struct survey *survey, uint64_t key_name)
 {
     const struct thing *highest = NULL;
 
     for (const struct thing *thing = survey->things; thing < end_of(survey); thing++) {
         if (thing->key_name == key_name && thing->part == KEY_NAME_KEY && is_live(thing) &&
-            (highest == NULL || thing->version > highest->version)) {
+            !thing->pending && (highest == NULL || thing->version > highest->version)) {
             highest = thing;
         }
     }

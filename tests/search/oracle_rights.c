@@ -72,6 +72,8 @@ static unsigned needed_to_change(unsigned operation, bool is_new_key)
     switch (operation) {
     case OP(GENERATE):
     case OP(KEY_ROTATE):
+    case OP(KEY_PREPARE):
+    case OP(KEY_PROMOTE):
     case OP(REPLACE):
         return KEY_RIGHT_CREATE;
     case OP(CREATE):

@@ -168,6 +168,7 @@ static void note_place(const struct object *object, struct thing *thing)
         thing->min_encrypt = object_ulong(object, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0);
         return;
     }
+    thing->pending = object_flag(object, CKA_QUADHSM_PENDING);
     thing->part = series.base[KEY_NAME_SERIES_SIZE];
     QH_ASSERT(thing->part < KEY_NAME_PARTS);
     (void)snprintf(thing->place, sizeof thing->place, "%.*s%s:v%" PRIu64, (int)name.size,

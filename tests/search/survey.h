@@ -26,6 +26,7 @@ struct thing {
     bool ended;  /* a key that never signs or encrypts again */
     bool disabled;
     bool wraps;                  /* or unwraps */
+    bool pending;                /* CKA_QUADHSM_PENDING */
     uint64_t purpose;            /* CKA_QUADHSM_PURPOSE, or 0 */
     char path[SURVEY_PATH_ROOM]; /* its folder, a slash, and its name or else its label */
     uint64_t secret;             /* a digest of the bytes of a secret or private key; otherwise 0 */

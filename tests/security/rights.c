@@ -34,6 +34,8 @@ static const struct right rights[] = {
 {OP(COPY), "an object into the token", CO, ABOUT_KEPT, QH_OK},
 {OP(KEY_NAME), "of a key", CO, 0, QH_ENOTFOUND},
 {OP(KEY_ROTATE), "of a name", CO, 0, QH_ENOTFOUND},
+{OP(KEY_PREPARE), "a version of a name", CO, 0, QH_ENOTFOUND},
+{OP(KEY_PROMOTE), "a pending version", CO, 0, QH_ENOTFOUND},
 {OP(REPLACE), "a key", CO, 0, QH_ENOTFOUND},
 {OP(HAND_OUT), "a key that was made for it", CO | CU, ABOUT_PRIVATE, QH_EUNEXTRACTABLE},
 {OP(USE), "a public key", EVERY, 0, QH_OK},

@@ -222,6 +222,12 @@ static bool fill_object(Quadhsm__Request *message, const struct rights_scenario 
     case QUADHSM__REQUEST__OP_KEY_ROTATE:
         message->key_rotate->name = wire_string("absent");
         return true;
+    case QUADHSM__REQUEST__OP_KEY_PREPARE:
+        message->key_prepare->name = wire_string("absent");
+        return true;
+    case QUADHSM__REQUEST__OP_KEY_PROMOTE:
+        message->key_promote->name = wire_string("absent");
+        return true;
     case QUADHSM__REQUEST__OP_REPLACE:
         fill_replace(message->replace);
         return true;

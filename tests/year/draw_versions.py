@@ -53,6 +53,14 @@ def rotate(owner: Owner) -> None:
     rotate_name(owner, *ensure_name(owner))
 
 
+def rotate_in_two_steps(owner: Owner) -> None:
+    partition, name = ensure_name(owner)
+    loosen(owner, partition)
+    for step in "--prepare", "--promote":
+        owner.must(f"key rotate {name} {step} {owner.role(partition, 'co')}")
+    evidence.keep(owner, partition, name)
+
+
 # ---- destroying
 
 

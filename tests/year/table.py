@@ -103,6 +103,7 @@ DRAWS = [
 VERSION_DRAWS = [
     Draw("a new name", 2, versions.generate, "key generate"),
     command("key rotate", 6, versions.rotate),
+    Draw("a name is rotated in two steps", 2, versions.rotate_in_two_steps, "key rotate"),
     Draw("a version is destroyed", 2, versions.destroy_version, "key destroy"),
     Draw("a name is destroyed", 2, versions.destroy_name, "key destroy"),
     Draw("versions are undeleted", 4, versions.undelete, "key undelete"),

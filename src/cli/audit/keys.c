@@ -285,7 +285,8 @@ static bool lacks_right_on(const Quadhsm__AuditEvent *event, struct bytes key)
 /* A refused use or rotation has only the name that was asked for. */
 static bool asks_for_name(const struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
-    static const char *const by_name[] = {"sign", "verify", "encrypt", "decrypt", "key_rotate"};
+    static const char *const by_name[] = {"sign",       "verify",      "encrypt",    "decrypt",
+                                          "key_rotate", "key_prepare", "key_promote"};
     struct bytes name = text_bytes(event->details);
 
     if (event->n_objects > 0 || strncmp(event->details, NAME_FIELD, strlen(NAME_FIELD)) != 0) {

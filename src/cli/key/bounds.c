@@ -66,19 +66,25 @@ static int ask_format(struct cli *cli, unsigned *ret_format)
 int keybounds_require(struct cli *cli)
 {
     bool has_folder = folder_of(cli) != NULL;
+    bool has_steps = options_maybe_given(&cli->options, "prepare") ||
+                     options_maybe_given(&cli->options, "promote");
     unsigned format = 0;
     int status;
 
-    if (!has_folder && keybounds_purpose(cli) == PURPOSE_NONE) {
+    if (!has_folder && !has_steps && keybounds_purpose(cli) == PURPOSE_NONE) {
         return EXIT_DONE;
     }
     status = ask_format(cli, &format);
-    if (status == EXIT_DONE &&
-        format < formats_version(has_folder ? FEATURE_RIGHTS : FEATURE_FIXED_KEYS)) {
+    if (status == EXIT_DONE && format < formats_version(has_steps    ? FEATURE_PENDING_VERSIONS
+                                                        : has_folder ? FEATURE_RIGHTS
+                                                                     : FEATURE_FIXED_KEYS)) {
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "a node runs an older version, so nothing was changed: upgrade all "
                            "nodes" FORMATS_IF_HELD,
-                           "giving a key a %s", has_folder ? "folder" : "purpose");
+                           "giving a key a %s",
+                           has_steps    ? "pending version"
+                           : has_folder ? "folder"
+                                        : "purpose");
     }
     return status;
 }

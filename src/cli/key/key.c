@@ -218,7 +218,8 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
     if (found.count > 0) {
         keyinfo_of(found.list[0], &info);
         cli_notice(cli,
-                   "key %s has this label already, and this command makes another one; if an "
+                   "key %s has this label already, and this command makes another one "
+                   "unless the partition has the rule unique-labels; if an "
                    "interrupted run made the first, destroy one of them by its id",
                    info.id[0] != '\0' && info.folder[0] == '\0' ? info.id : info.handle);
     }
@@ -353,7 +354,12 @@ static const struct option_spec list_options[] = {
 };
 static const struct option_spec show_options[] = {AUDITOR_OPTION, OPT_END};
 static const struct option_spec destroy_options[] = {OPT_YES, OPT_END};
-static const struct option_spec rotate_options[] = {KEYBOUNDS_OPT_PURPOSE, OPT_END};
+static const struct option_spec rotate_options[] = {
+    KEYBOUNDS_OPT_PURPOSE,
+    OPT_FLAG("prepare", "only make the version, and leave it pending"),
+    OPT_FLAG("promote", "make the pending version the newest one"),
+    OPT_END,
+};
 static const struct option_spec trust_options[] = {
     OPT_TEXT("label", "L", "of the stored key (default: trusted- and the start of its SHA-256)"),
     OPT_END,
@@ -451,6 +457,10 @@ const struct command key_commands[] = {
      "The new version has the type, the uses and the label of the last one, whose label becomes\n"
      "NAME:vN. Older versions only decrypt and verify. A key without a name first gets its label\n"
      "as its name. The first rotation after a restore or a recovery skips numbers.\n\n"
+     "A key with a certificate is rotated in two steps. --prepare makes a pending version\n"
+     "NAME:vN, for which `quadhsm key request` works, and changes nothing for applications.\n"
+     "--promote then gives it the label, and also its certificate if that has the label NAME:vN.\n"
+     "No other rotation is made meanwhile. `quadhsm key destroy NAME:vN` gives the version up.\n\n"
      "--purpose binds the new version and all later ones, but no older one. It can only narrow\n"
      "the purpose of the last version.",
      "quadhsm key rotate data --partition payments", rotate_options, common_options,

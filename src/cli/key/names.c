@@ -13,6 +13,7 @@
 #include "cli/key/bounds.h"
 #include "cli/key/commands.h"
 #include "cli/key/derive.h"
+#include "cli/key/pending.h"
 #include "cli/object/describe.h"
 #include "cli/term/progress.h"
 #include "cli/use/usekey.h"
@@ -170,6 +171,11 @@ static void cell_disabled(struct table *table, const json_t *value)
     table_cell(table, STYLE_BAD, "%s", json_is_true(value) ? "disabled" : "");
 }
 
+static void cell_pending(struct table *table, const json_t *value)
+{
+    table_cell(table, STYLE_PLAIN, "%s", json_is_true(value) ? "pending" : "");
+}
+
 static const struct column head_columns[] = {
     {"name", NULL, STYLE_BOLD, cell_name},
     {">version", "version", STYLE_PLAIN, NULL},
@@ -262,6 +268,7 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
         {"made (UTC)", "created_unix_s", STYLE_PLAIN, cell_time},
         {"state", "state", STYLE_PLAIN, NULL},
         {"", "disabled", STYLE_PLAIN, cell_disabled},
+        {"", "pending", STYLE_PLAIN, cell_pending},
         {NULL, NULL, STYLE_PLAIN, NULL},
     };
     OBJECTS_SCOPED struct objects keys = {0};
@@ -273,6 +280,9 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
         return status;
     }
     err = quadhsm_find_versions(token, keyfind_full_name(head, name), &keys.list, &keys.count);
+    if (err == QUADHSM_OK) {
+        err = keypending_append(token, head, &keys);
+    }
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "listing the versions of %s", name);
     }
@@ -468,8 +478,12 @@ int keynames_run_rotate(struct cli *cli)
 {
     OBJECT_SCOPED struct quadhsm_object *adopted = NULL;
     SCOPED(usekey_close) struct usekey key = {.cli = NULL};
+    const bool prepares = options_flag(&cli->options, "prepare");
     int status = keybounds_check(cli);
 
+    if (status == EXIT_DONE) {
+        status = keypending_check(cli);
+    }
     if (status == EXIT_DONE) {
         status = usekey_open_parts(cli, &key);
     }
@@ -479,14 +493,20 @@ int keynames_run_rotate(struct cli *cli)
     if (status == EXIT_DONE && key.found.set.kind != KEYREF_NAME) {
         status = usekey_pick(&key);
     }
-    if (status == EXIT_DONE) {
+    if (status == EXIT_DONE && options_flag(&cli->options, "promote")) {
+        return keypending_promote(&key, head_json);
+    }
+    if (status == EXIT_DONE && !prepares) {
         warn_of_certificates(&key);
     }
     if (status == EXIT_DONE && key.found.head == NULL) {
         status = adopt(&key, key.info.label, &adopted);
     }
     if (status == EXIT_DONE) {
-        status = rotate(cli, key.token, adopted != NULL ? adopted : key.found.head);
+        const struct quadhsm_object *head = adopted != NULL ? adopted : key.found.head;
+
+        status = prepares ? keypending_prepare(cli, key.token, head, head_json)
+                          : rotate(cli, key.token, head);
     }
     return status;
 }

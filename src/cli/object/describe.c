@@ -264,6 +264,9 @@ json_t *keyinfo_ruled_json(const struct quadhsm_object *object, bool fixes_all)
     if (quadhsm_object_number(object, CKA_QUADHSM_STATE, &number)) {
         (void)json_object_set_new(json, "state", json_string(key_name_state(number)));
     }
+    if (quadhsm_object_flag(object, CKA_QUADHSM_PENDING)) {
+        (void)json_object_set_new(json, "pending", json_true());
+    }
     if (quadhsm_object_flag(object, CKA_QUADHSM_DISABLED)) {
         (void)json_object_set_new(json, "disabled", json_true());
     }
@@ -293,8 +296,9 @@ static void add_lifecycle(const struct quadhsm_object *object, struct table *tab
     uint64_t number;
 
     if (quadhsm_object_number(object, CKA_QUADHSM_VERSION, &number)) {
-        table_pair(table, "name", STYLE_PLAIN, "%.*s, version %llu", (int)name.size,
-                   (const char *)name.base, (unsigned long long)number);
+        table_pair(table, "name", STYLE_PLAIN, "%.*s, version %llu%s", (int)name.size,
+                   (const char *)name.base, (unsigned long long)number,
+                   quadhsm_object_flag(object, CKA_QUADHSM_PENDING) ? ", pending" : "");
     }
     if (quadhsm_object_number(object, CKA_QUADHSM_STATE, &number)) {
         table_pair(table, "state", STYLE_PLAIN, "%s", key_name_state(number));

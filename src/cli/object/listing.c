@@ -35,7 +35,7 @@ struct listing_row {
     uint8_t purpose; /* enum purpose */
     uint8_t origin;  /* enum keyinfo_origin */
     uint8_t state;   /* 0: it is no key */
-    bool disabled, outside_dates, is_head, is_hmac;
+    bool disabled, pending, outside_dates, is_head, is_hmac;
     uint32_t version; /* 0: it belongs to no name */
     uint8_t name_hash[NAME_HASH_SIZE];
     bool shown;   /* The row of its private half shows this public key. */
@@ -75,6 +75,7 @@ static void pack_state(const struct quadhsm_object *object, struct listing_row *
     (void)quadhsm_object_number(object, CKA_QUADHSM_STATE, &state);
     row->state = (uint8_t)state;
     row->disabled = quadhsm_object_flag(object, CKA_QUADHSM_DISABLED);
+    row->pending = quadhsm_object_flag(object, CKA_QUADHSM_PENDING);
     row->outside_dates = state == QUADHSM_ACTIVE && is_outside_dates(object);
     row->is_head = keyref_is_head(&described);
     row->is_hmac = described.part == KEY_NAME_HMAC;
@@ -297,6 +298,7 @@ static void add_state(const struct listing_row *row, const struct listing_name *
     const char *word = row->state == 0                              ? ""
                        : row->state != QUADHSM_ACTIVE               ? key_name_state(row->state)
                        : name != NULL && row->version < name->least ? "too-old"
+                       : row->pending                               ? "pending"
                        : row->outside_dates                         ? "outside-dates"
                        : disabled                                   ? ""
                                                                     : "active";

@@ -32,6 +32,12 @@ bool kind_changes(const Quadhsm__Request *request)
     return operation_of(request)->access == OPERATION_CHANGES;
 }
 
+static bool makes_version(const Quadhsm__Request *request)
+{
+    return request->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE ||
+           request->op_case == QUADHSM__REQUEST__OP_KEY_PREPARE;
+}
+
 static bool has_version(Quadhsm__Attribute *const *attributes, size_t count)
 {
     for (size_t i = 0; i < count; i++) {
@@ -196,8 +202,7 @@ enum hedge_kind kind_of(const Quadhsm__Request *request)
         }
         return rsa ? HEDGE_USE_RSA : HEDGE_USE;
     case OPERATION_COMMIT:
-        return rsa || request->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE ? HEDGE_GENERATE
-                                                                          : HEDGE_CHANGE;
+        return rsa || makes_version(request) ? HEDGE_GENERATE : HEDGE_CHANGE;
     case OPERATION_ARGON2:
         return HEDGE_LOGIN;
     case OPERATION_QUICK:
@@ -235,7 +240,7 @@ unsigned kind_work_ms(const Quadhsm__Request *request)
         /* The first part can go to another node instead. */
         return request->use_long->pass > 0 || request->use_long->offset > 0 ? KIND_PART_MS : 0;
     }
-    if (request->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE) {
+    if (makes_version(request)) {
         return KIND_WORK_MAX_MS; /* only the node knows the type of the key */
     }
     if (request->op_case != QUADHSM__REQUEST__OP_GENERATE || generate->mechanism == NULL ||

@@ -11,6 +11,7 @@
 #include <string.h>
 
 #include "node/object/find_filter.h"
+#include "node/object/find_versions.h"
 #include "node/object/found_pack.h"
 #include "node/object/shapes.h"
 #include "node/request/node.h"
@@ -36,6 +37,8 @@ struct find {
     bool from_start; /* after is not set */
     bool more;
     struct find_filter filter;
+    struct find_versions versions;
+    struct find_filter exact_filter; /* of the search that preceded one by former labels */
 };
 
 static void find_free(void *state)
@@ -99,11 +102,13 @@ static QH_RESULT find_slice(struct request *request, struct find *find, const st
     }
     if (err == QH_OK) {
         query.partition = context.partition->id;
+        find_versions_read(&find->versions, room, &query.template);
         err = find_filter_attach(&find->filter, request, room, &query);
     }
     if (err != QH_OK || !find->filter.is_surveyed) {
         return err;
     }
+    find_versions_attach(&find->versions, &context, &query);
     err = view_find(request->node->view, &query, &page);
     if (err != QH_OK) {
         return err;
@@ -116,6 +121,15 @@ static QH_RESULT find_slice(struct request *request, struct find *find, const st
     find->more = full || page.more || page.unfinished;
     *ret_done = full || find->count == find->limit || !find->more;
     return err;
+}
+
+/* The search by former labels also meets keys with other labels, so it adds no refusal. */
+static QH_RESULT check_rights(const struct find *find, const char **ret_detail)
+{
+    if (!find->versions.by_former_label) {
+        return find_filter_check(&find->filter, ret_detail);
+    }
+    return find->count > 0 ? QH_OK : find_filter_check(&find->exact_filter, ret_detail);
 }
 
 static void find_on(struct request *request, const struct slice *slice);
@@ -133,12 +147,19 @@ static void find_on(struct request *request, const struct slice *slice)
     bool done = false;
     enum qh_err err = find_slice(request, find, slice, &done);
 
+    if (err == QH_OK && done && find->count == 0 && request->message->find->after.len == 0 &&
+        find_versions_try_former(&find->versions)) {
+        find->exact_filter = find->filter;
+        find->filter = (struct find_filter){.request = NULL};
+        find->from_start = true;
+        err = find_slice(request, find, slice, &done);
+    }
     if (err == QH_OK && !done) {
         request_run_on(request, REQUEST_WORKER, find_on_worker);
         return;
     }
     if (err == QH_OK && !find->more && request->message->find->after.len == 0) {
-        err = find_filter_check(&find->filter, &detail);
+        err = check_rights(find, &detail);
     }
     if (err == QH_OK) {
         err = object_answer_begin(&answer, request->response, 0);

@@ -1,7 +1,8 @@
-/* Gives stored keys a name, and rotates names. */
+/* Gives stored keys a name, and rotates names. handle_promote.c has the second of two steps. */
 #include <inttypes.h>
 #include <string.h>
 
+#include "base/explain.h"
 #include "base/key_name.h"
 #include "base/text.h"
 #include "hsm/lifecycle.h"
@@ -167,6 +168,23 @@ static QH_RESULT choose_label(const struct object_context *context, struct model
     return err == QH_OK ? label_model(&model->key, label) : err;
 }
 
+/* Servers may already depend on a pending version, so no rotation overtakes it. The leader logs the
+ * refusal of a scheduled one only if it lacks the name. */
+static QH_RESULT refuse_pending(const struct request *request, const struct object *key,
+                                const char **ret_detail)
+{
+    char name[NAMED_FULL_NAME_ROOM];
+
+    (void)named_full_name(key, name);
+    *ret_detail = versions_is_scheduled(request)
+                      ? "a version is pending: promote or destroy it"
+                      : explain_text("version %" PRIu64 " is pending: make it the newest with "
+                                     "quadhsm key rotate %s --promote, or give it up with quadhsm "
+                                     "key destroy %s:v%" PRIu64,
+                                     named_version(key), name, name, named_version(key));
+    return QH_EKEYUSE;
+}
+
 /* Inside view_enter(). */
 static QH_RESULT find_model(const struct request *request, struct model *model,
                             const char **ret_detail)
@@ -185,6 +203,10 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
         (head == NULL || head->mod_revision != versions_rotation(request)->if_revision)) {
         *ret_detail = NOT_DUE;
         return QH_EPERM;
+    }
+    key = head != NULL ? view_named_pending(view, context.partition, head->object) : NULL;
+    if (key != NULL) {
+        return refuse_pending(request, key->object, ret_detail);
     }
     key = head != NULL ? view_named_last(view, context.partition, head->object) : NULL;
     if (key == NULL) {
@@ -329,9 +351,11 @@ static void begin_rotate(struct request *request)
 
 static void handle_key_rotate(struct request *request)
 {
+    enum feature feature =
+        versions_prepares(request) ? FEATURE_PENDING_VERSIONS : FEATURE_LIFECYCLE;
     const char *detail = NULL;
     enum qh_err err = request->node->view != NULL
-                          ? view_require(request->node->view, FEATURE_LIFECYCLE, &detail)
+                          ? view_require(request->node->view, feature, &detail)
                           : QH_ELOCKED;
 
     if (err != QH_OK) {
@@ -371,7 +395,9 @@ static struct judgment judge_key_name(const struct trial *trial)
 
 static void sentence_key_rotate(struct draft *draft)
 {
-    const Quadhsm__KeyRotate *rotate = draft->message->key_rotate;
+    const bool prepares = draft->message->op_case == QUADHSM__REQUEST__OP_KEY_PREPARE;
+    const Quadhsm__KeyRotate *rotate =
+        prepares ? draft->message->key_prepare : draft->message->key_rotate;
     const struct view *view = draft->request->node->view;
     const struct directory_partition *partition =
         directory_partition(draft->directory, draft->message->partition.data);
@@ -380,12 +406,12 @@ static void sentence_key_rotate(struct draft *draft)
     const struct view_object *last =
         head != NULL ? view_named_last(view, partition, head->object) : NULL;
 
-    SAY(draft, "rotate the name ");
+    SAY(draft, prepares ? "make a pending version of the name " : "rotate the name ");
     approval_text_name(draft->text, rotate->name);
     phrase_place(draft);
     if (last != NULL) {
-        SAY(draft, ": a new key takes over from version %" PRIu64 ", ",
-            named_version(last->object));
+        SAY(draft, ": a new key %s version %" PRIu64 ", ",
+            prepares ? "gets the attributes of" : "takes over from", named_version(last->object));
         phrase_object(draft, last->object, last->id);
     }
     if (rotate->purpose != PURPOSE_NONE) {
@@ -398,7 +424,7 @@ static void sentence_key_rotate(struct draft *draft)
 
 static struct judgment judge_key_rotate(const struct trial *trial)
 {
-    const char *name = trial->message->key_rotate->name;
+    const char *name = versions_rotation(trial->request)->name;
     const struct view_object *head = view_named_head(
         trial->request->node->view,
         directory_partition(trial->directory, trial->message->partition.data), text_bytes(name));
@@ -432,11 +458,25 @@ const struct descriptor descriptor_key_name = {
     .audit.objects = audit_key_name,
 };
 
+static const struct shape_row rotation_shape[] = {
+    SHAPE_CHECK(check_spelling),
+    FIELD(KeyRotate, name, LIMIT_FRAME),
+    FIELD(KeyRotate, purpose,
+          AT_MOST(PURPOSE_GENERAL, QH_EINVAL, "this node knows only the purposes 1 to %u")),
+    {.kind = SHAPE_KIND_END},
+};
+
 const struct descriptor descriptor_key_rotate = {
-    .shape = SHAPE(
-        SHAPE_CHECK(check_spelling), FIELD(KeyRotate, name, LIMIT_FRAME),
-        FIELD(KeyRotate, purpose,
-              AT_MOST(PURPOSE_GENERAL, QH_EINVAL, "this node knows only the purposes 1 to %u"))),
+    .shape = rotation_shape,
+    .rated = true,
+    .key_rights = KEY_RIGHT_CREATE,
+    .handle = handle_key_rotate,
+    .judge = judge_key_rotate,
+    .sentence = {sentence_key_rotate, .fields = "name if_revision purpose"},
+};
+
+const struct descriptor descriptor_key_prepare = {
+    .shape = rotation_shape,
     .rated = true,
     .key_rights = KEY_RIGHT_CREATE,
     .handle = handle_key_rotate,

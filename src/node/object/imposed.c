@@ -14,7 +14,7 @@
 static bool is_rotation(const struct request *request)
 {
     return request->message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE ||
-           versions_is_scheduled(request);
+           versions_is_scheduled(request) || versions_prepares(request);
 }
 
 static bool generates(const struct request *request)
@@ -160,8 +160,8 @@ static QH_RESULT amend(const struct request *request, const struct imposed *due,
 
 static enum purpose asked_for(const struct request *request, const struct object *key)
 {
-    return request->message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE
-               ? (enum purpose)request->message->key_rotate->purpose
+    return is_rotation(request) && !versions_is_scheduled(request)
+               ? (enum purpose)versions_rotation(request)->purpose
                : object_purpose(key);
 }
 

@@ -176,14 +176,28 @@ static QH_RESULT check_purpose(const struct question *question)
     return fixed_may(question->key, question->purpose, &use, question->why);
 }
 
+static bool is_pending(const struct question *question)
+{
+    const struct view_object *head =
+        object_flag(question->key, CKA_QUADHSM_PENDING)
+            ? view_named_head_of(question->request->node->view, question->partition, question->key)
+            : NULL;
+
+    return head != NULL && named_is_pending(head->object, question->key);
+}
+
 static QH_RESULT check_state(const struct question *question)
 {
     const struct request *request = question->request;
     const Quadhsm__Request *message = request->message;
-    bool was_newest = message->op_case == QUADHSM__REQUEST__OP_USE && message->use->name.len > 0 &&
-                      message->use->version == 0;
+    bool is_by_name = message->op_case == QUADHSM__REQUEST__OP_USE && message->use->name.len > 0;
+    bool was_newest = is_by_name && message->use->version == 0;
     bool signs = question->purpose != PURPOSE_NONE && decrypts_raw(question->wish);
 
+    /* The callers of a gateway know no version above the newest one. */
+    if (is_by_name && !was_newest && question->wish->use == OBJECT_SIGN && is_pending(question)) {
+        return refuse(question, QH_EKEYUSE, named_explain_pending(question->key));
+    }
     return view_origin_may(request->node->view, question->partition, question->key,
                            signs ? OBJECT_SIGN : question->wish->use, was_newest,
                            node_unix_ms(request->node) / 1000u, question->why);

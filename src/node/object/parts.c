@@ -47,6 +47,16 @@ QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uin
     return err == QH_OK ? labels_take(edits, *head, move) : err;
 }
 
+QH_RESULT parts_end_pending(struct edits *edits, const struct object **part)
+{
+    struct amendment amendment = {.object = *part};
+
+    if (*part != NULL) {
+        amendment_put_flag(&amendment, CKA_QUADHSM_PENDING, false);
+    }
+    return edits_amend(edits, &amendment, part);
+}
+
 /* A version stays out of service if it would take the work of a marked key past the officers. An
  * older node would give the removed number again. */
 static QH_RESULT fall_back(struct edits *edits, const struct object *key)
@@ -61,7 +71,7 @@ static QH_RESULT fall_back(struct edits *edits, const struct object *key)
         const struct object *older =
             edits_part(edits, (struct named_place){head, version, KEY_NAME_KEY});
 
-        if (older != NULL) {
+        if (older != NULL && !object_flag(older, CKA_QUADHSM_PENDING)) {
             return approval_guards(edits->request, key) && !approval_guards(edits->request, older)
                        ? QH_OK
                        : parts_make_newest(edits, &head, version,
@@ -145,7 +155,7 @@ static QH_RESULT note_removed(struct edits *edits, const struct object *part)
     }
     /* A version that came from a backup has not told the name its purpose (imposed.h). */
     if (amendment.object != NULL && named_part(part) == KEY_NAME_KEY &&
-        object_purpose(part) != PURPOSE_NONE &&
+        object_purpose(part) != PURPOSE_NONE && !named_is_pending(amendment.object, part) &&
         purpose_groups(object_purpose(amendment.object)) == PURPOSE_GROUPS_ALL &&
         named_version(part) >= named_version(amendment.object)) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_PURPOSE, object_purpose(part));

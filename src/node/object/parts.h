@@ -15,6 +15,8 @@ bool parts_may_lead(const struct object *head, uint64_t version);
 /* Make @version the newest one of *head, and give it the labels of the one before. */
 QH_RESULT parts_make_newest(struct edits *edits, const struct object **head, uint64_t version,
                             uint64_t rotated_unix_s);
+/* Take CKA_QUADHSM_PENDING from *part, which may be NULL. */
+QH_RESULT parts_end_pending(struct edits *edits, const struct object **part);
 
 /* Pass a client's @changes of @part on to the other parts of its version (lifecycle_share()). */
 QH_RESULT parts_share(struct edits *edits, const struct object *part, struct attributes changes);
@@ -24,7 +26,7 @@ QH_RESULT parts_restrict(struct edits *edits, const struct object **part);
 QH_RESULT parts_restrict_returned(struct edits *edits, const struct object **part);
 
 /* Remove the object @id, which may be damaged. Every path that ends a single object calls this. If
- * it is the key of the newest version, the highest one that is left takes over.
+ * it is the key of the newest version, the highest older one that is not pending takes over.
  * Errors: also QH_EREADONLY, with a detail (CKA_DESTROYABLE, or a name object that has keys). */
 QH_RESULT parts_remove(struct edits *edits, const uint8_t id[OBJECT_ID_SIZE],
                        const char **ret_detail);

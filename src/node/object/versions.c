@@ -32,6 +32,7 @@ struct addition {
     const struct object *key, *public;
     const struct object *head; /* as the change leaves it; NULL at first if the name is new */
     bool is_new;               /* the name */
+    bool is_pending;           /* the version */
     uint64_t version;
     uint64_t now_unix_s;
     struct edits edits;
@@ -103,21 +104,31 @@ static QH_RESULT check_label(struct addition *addition)
                         refuse_any, addition);
 }
 
+const struct object *versions_last(const struct versions *versions, const struct object *head,
+                                   unsigned *ret_marks)
+{
+    const struct view *view = versions->request->node->view;
+    const struct directory_partition *partition = versions->context->partition;
+    const struct view_object *last = view_named_last(view, partition, head);
+    struct record_key key;
+
+    *ret_marks = named_return_was_marked(head) ? OBJECT_MARK_APPROVAL : 0;
+    if (last == NULL) {
+        return NULL;
+    }
+    key = record_key_object(partition->id, last->id);
+    change_compare_unchanged(versions->changes, versions->store, &key);
+    *ret_marks |= view_origin_marks(view, partition->id, last->object);
+    return last->object;
+}
+
 /* A new version takes over the work of the last one, so it must not get around officers. */
 static QH_RESULT check_against_last(const struct addition *addition)
 {
-    const struct view *view = addition->versions->request->node->view;
-    const struct directory_partition *partition = addition->versions->context->partition;
-    const struct view_object *last = view_named_last(view, partition, addition->head);
-    unsigned marks = named_return_was_marked(addition->head) ? OBJECT_MARK_APPROVAL : 0;
+    unsigned marks;
+    const struct object *last = versions_last(addition->versions, addition->head, &marks);
 
-    if (last != NULL) {
-        struct record_key key = record_key_object(partition->id, last->id);
-
-        change_compare_unchanged(addition->versions->changes, addition->versions->store, &key);
-        marks |= view_origin_marks(view, partition->id, last->object);
-    }
-    if (last != NULL && !named_same_kind(last->object, addition->key)) {
+    if (last != NULL && !named_same_kind(last, addition->key)) {
         return refuse(
             addition, QH_EKEYTYPE,
             "the other versions of this name have another type or size: use another name");
@@ -181,9 +192,15 @@ bool versions_is_scheduled(const struct request *request)
     return request->message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE_DUE;
 }
 
+bool versions_prepares(const struct request *request)
+{
+    return request->message->op_case == QUADHSM__REQUEST__OP_KEY_PREPARE;
+}
+
 const Quadhsm__KeyRotate *versions_rotation(const struct request *request)
 {
     return versions_is_scheduled(request) ? request->message->key_rotate_due
+           : versions_prepares(request)   ? request->message->key_prepare
                                           : request->message->key_rotate;
 }
 
@@ -268,10 +285,21 @@ static QH_RESULT begin_name(struct addition *addition)
 static QH_RESULT put_part(struct addition *addition, const struct object *key,
                           enum key_name_part part)
 {
+    HSM_OBJECT_SCOPED struct object *pending = NULL;
     struct object *joined = NULL;
     uint8_t id[OBJECT_ID_SIZE];
     enum qh_err err;
 
+    if (addition->is_pending) {
+        struct amendment amendment = {.object = key};
+
+        amendment_put_flag(&amendment, CKA_QUADHSM_PENDING, true);
+        err = amendment_apply(&amendment, key, &pending);
+        if (err != QH_OK) {
+            return err;
+        }
+        key = pending;
+    }
     named_version_id(addition->head, addition->version, part, id);
     err = named_make_part(key, (struct named_place){addition->head, addition->version, part},
                           parts_have_own_ids(addition->versions->request) ? NULL : id,
@@ -314,7 +342,10 @@ static QH_RESULT put_head(struct addition *addition)
     if (addition->key != NULL) {
         amendment_put_flag(&amendment, NAMED_RETURN_MOVES, false);
     }
-    if (purpose_of(addition) != PURPOSE_NONE &&
+    if (addition->is_pending && addition->version > named_highest(addition->head)) {
+        amendment_put_ulong(&amendment, CKA_QUADHSM_HIGHEST_VERSION, addition->version);
+    }
+    if (!addition->is_pending && purpose_of(addition) != PURPOSE_NONE &&
         addition->version >= named_version(addition->head)) {
         amendment_put_ulong(&amendment, CKA_QUADHSM_PURPOSE, purpose_of(addition));
     }
@@ -323,7 +354,8 @@ static QH_RESULT put_head(struct addition *addition)
         addition->head = head;
         err = edits_put(&addition->edits, head, (struct bytes){NULL, 0});
     }
-    if (err == QH_OK && addition->key != NULL && addition->version > named_version(head)) {
+    if (err == QH_OK && addition->key != NULL && !addition->is_pending &&
+        addition->version > named_version(head)) {
         err = parts_make_newest(&addition->edits, &addition->head, addition->version,
                                 addition->now_unix_s);
     }
@@ -384,6 +416,7 @@ static QH_RESULT add_public(struct addition *addition)
     if (find_part(addition, KEY_NAME_PUBLIC) != NULL) {
         return refuse(addition, QH_EEXIST, "this version has its public key already: use that one");
     }
+    addition->is_pending = named_is_pending(addition->head, private);
     err = check_public_state(addition, private);
     if (err == QH_OK) {
         err = put_part(addition, addition->public, KEY_NAME_PUBLIC);
@@ -458,6 +491,7 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
                                 .name = name,
                                 .key = key,
                                 .public = public,
+                                .is_pending = versions_prepares(versions->request),
                                 .now_unix_s =
                                     shared_time_estimate_unix_ms(versions->request->node) / 1000u};
     HSM_OBJECT_SCOPED struct object *head = NULL;

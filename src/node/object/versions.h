@@ -39,6 +39,11 @@ QH_RESULT versions_add(const struct versions *versions, enum versions_way way, s
 QH_RESULT versions_load(const struct versions *versions, const uint8_t id[OBJECT_ID_SIZE],
                         struct object **ret_object);
 
+/* The key of the last version of @head, or NULL. The change is refused if that key changes. Its
+ * successor needs *ret_marks (hsm/object_origin.h). */
+const struct object *versions_last(const struct versions *versions, const struct object *head,
+                                   unsigned *ret_marks);
+
 /* Why a disabled name gets no further version. */
 extern const char versions_disabled[];
 
@@ -49,7 +54,9 @@ QH_RESULT versions_check_rules(const struct rules *rules, const struct object *k
 
 /* Is @request a rotation by the schedule, and not by a client? */
 bool versions_is_scheduled(const struct request *request);
-/* The message of a rotation of either kind. */
+/* Is it one that leaves its version pending? */
+bool versions_prepares(const struct request *request);
+/* The message of a rotation of any kind. */
 const Quadhsm__KeyRotate *versions_rotation(const struct request *request);
 
 #endif

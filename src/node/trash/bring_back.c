@@ -290,6 +290,9 @@ static void merge_records(struct amendment *amendment, const struct arrival *arr
         named_is_retired(amendment->object)) {
         amendment_put(amendment, CKA_LABEL, object_bytes(destroyed, CKA_LABEL));
     }
+    if (destroyed != NULL && !object_flag(destroyed, CKA_QUADHSM_PENDING)) {
+        amendment_put_flag(amendment, CKA_QUADHSM_PENDING, false);
+    }
 }
 
 static QH_RESULT put_absent(struct bring_back *back, struct arrival *arrival)

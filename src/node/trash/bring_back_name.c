@@ -454,13 +454,17 @@ QH_RESULT bring_back_name_settle(struct bring_back *back, const struct object *k
     if (err == QH_OK) {
         err = move(back, &key, label, is_displaced, place);
     }
+    if (err == QH_OK && place.version == named_version(home)) {
+        err = parts_end_pending(&back->edits, &key);
+    }
     if (err == QH_OK) {
         err = parts_restrict_returned(&back->edits, &key);
     }
     if (err != QH_OK) {
         return err;
     }
-    err = place.part == KEY_NAME_KEY && place.version > named_version(home)
+    err = place.part == KEY_NAME_KEY && place.version > named_version(home) &&
+                  !named_is_pending(home, key)
               ? parts_make_newest(&back->edits, &home, place.version,
                                   number_max(made_unix_s, rotated_unix_s))
               : relabel(back, key, place);

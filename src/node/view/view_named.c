@@ -75,6 +75,22 @@ const struct view_object *view_named_last(const struct view *view,
     return found;
 }
 
+const struct view_object *view_named_pending(const struct view *view,
+                                             const struct directory_partition *partition,
+                                             const struct object *head)
+{
+    for (uint64_t version = named_highest(head); version > named_version(head); version--) {
+        const struct view_object *found =
+            view_named_part(view, partition->id, (struct named_place){head, version, KEY_NAME_KEY});
+
+        if (found != NULL && named_is_pending(head, found->object) &&
+            lifecycle_state(found->object) < LIFECYCLE_DEACTIVATED) {
+            return found;
+        }
+    }
+    return NULL;
+}
+
 const struct view_object *view_named_head_of(const struct view *view,
                                              const struct directory_partition *partition,
                                              const struct object *key)

@@ -17,6 +17,10 @@ const struct view_object *view_named_part(const struct view *view,
 const struct view_object *view_named_last(const struct view *view,
                                           const struct directory_partition *partition,
                                           const struct object *head);
+/* That of the highest pending version that is neither deactivated nor compromised, or NULL. */
+const struct view_object *view_named_pending(const struct view *view,
+                                             const struct directory_partition *partition,
+                                             const struct object *head);
 
 /* The secret or private key of the version whose public half or HMAC key @object is, or NULL. */
 const struct view_object *view_named_key_of(const struct view *view,

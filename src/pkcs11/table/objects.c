@@ -92,7 +92,8 @@ struct objects_entry *objects_find_id(struct objects *objects, uint64_t slot, co
          at = at->next) {
         struct objects_entry *entry = (void *)((char *)at - offsetof(struct objects_entry, by_id));
 
-        if (entry->slot == slot && memcmp(entry->id, id, sizeof entry->id) == 0) {
+        if (entry->slot == slot && !entry->has_successor &&
+            memcmp(entry->id, id, sizeof entry->id) == 0) {
             return entry;
         }
     }
@@ -133,6 +134,11 @@ void objects_forget(struct objects *objects, struct objects_entry *entry)
     entry->value = NULL;
 }
 
+static bool is_pending(const struct quadhsm_object *object)
+{
+    return attribute_flag(object, QUADHSM_CKA_PENDING, false);
+}
+
 struct objects_value *objects_renew(struct objects *objects, struct objects_entry *entry,
                                     struct quadhsm_object *object, uint64_t now_ms)
 {
@@ -159,6 +165,7 @@ struct objects_value *objects_renew(struct objects *objects, struct objects_entr
     value->sequence = ++objects->sequence;
     entry->value = value;
     entry->is_private = attribute_flag(object, CKA_PRIVATE, false);
+    entry->was_pending = entry->was_pending || is_pending(object);
     if (objects->kept.count > OBJECTS_VALUES_MAX) {
         objects_forget(objects, objects->kept.oldest);
     }
@@ -207,6 +214,11 @@ QH_RESULT objects_put(struct objects *objects, uint64_t slot, uint64_t session,
     bool known = entry != NULL;
     enum qh_err err = QH_OK;
 
+    if (known && entry->was_pending && !is_pending(object)) {
+        entry->has_successor = true;
+        objects_forget(objects, entry);
+        known = false;
+    }
     if (!known) {
         err = entry_new(objects, slot, session, object->id, &entry);
     }

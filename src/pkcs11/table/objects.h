@@ -38,6 +38,8 @@ struct objects_entry {
     uint64_t session; /* the session that a session object belongs to; 0 for a token object */
     uint8_t id[QUADHSM_OBJECT_ID_SIZE];
     bool is_private;
+    bool was_pending;            /* it was read as a part of a pending version */
+    bool has_successor;          /* searches give a later handle for this object */
     struct objects_value *value; /* NULL: dropped */
     struct handle_item by_id;    /* only of a token object */
     struct objects_entry *older, *newer;
@@ -72,6 +74,10 @@ void objects_close(struct objects *objects);
 
 /* Add @object and get its handle. A token object that is already known keeps its handle. @session
  * is 0 for a token object.
+ *
+ * A pending version gets a second handle once it is promoted, and the first one stays valid. libp11
+ * reads the label of a handle only once, and takes the last key that has the label of a URI. A
+ * server that has reloaded between the two steps would otherwise never get the new version.
  * Errors: QH_ELIMIT, QH_ENOMEM.
  * Owns: takes over @object, and frees it on failure. */
 QH_RESULT objects_put(struct objects *objects, uint64_t slot, uint64_t session,

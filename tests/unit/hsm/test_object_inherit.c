@@ -226,7 +226,7 @@ START_TEST(each_flag_and_restriction_has_a_rule_for_twins)
 {
     static const CK_ATTRIBUTE_TYPE free_ones[] = {
         /* The gate judges these in the origins at each use. */
-        CKA_START_DATE, CKA_END_DATE,
+        CKA_START_DATE, CKA_END_DATE, CKA_QUADHSM_PENDING,
         /* A copy cannot change the list. A list that allows a derivation is there for its results.
          */
         CKA_ALLOWED_MECHANISMS,

@@ -245,6 +245,10 @@ Quadhsm__Request *operation_message_new(unsigned index)
         message->format_policy->action = QUADHSM__FORMAT_POLICY__ACTION__ACTION_HOLD;
     } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE) {
         message->key_rotate->name = wire_string("name");
+    } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_PREPARE) {
+        message->key_prepare->name = wire_string("name");
+    } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_PROMOTE) {
+        message->key_promote->name = wire_string("name");
     } else if (message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE_DUE) {
         message->key_rotate_due->name = wire_string("name");
     } else if (message->op_case == QUADHSM__REQUEST__OP_REPLACE) {

@@ -22,6 +22,8 @@ static const struct {
     {QUADHSM__REQUEST__OP_COPY, &quadhsm__copy_object__descriptor},
     {QUADHSM__REQUEST__OP_KEY_NAME, &quadhsm__key_name__descriptor},
     {QUADHSM__REQUEST__OP_KEY_ROTATE, &quadhsm__key_rotate__descriptor},
+    {QUADHSM__REQUEST__OP_KEY_PREPARE, &quadhsm__key_rotate__descriptor},
+    {QUADHSM__REQUEST__OP_KEY_PROMOTE, &quadhsm__key_promote__descriptor},
     {QUADHSM__REQUEST__OP_REPLACE, &quadhsm__replace__descriptor},
     {QUADHSM__REQUEST__OP_HAND_OUT, &quadhsm__hand_out__descriptor},
     {QUADHSM__REQUEST__OP_USE, &quadhsm__use__descriptor},

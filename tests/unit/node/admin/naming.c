@@ -224,12 +224,44 @@ enum qh_err naming_adopt(struct naming_id id, const char *name)
     return ask(message);
 }
 
-uint64_t naming_rotate(const char *name)
+enum qh_err naming_try_rotate(const char *name)
 {
     Quadhsm__Request *message = OP(KEY_ROTATE, 3, key_rotate);
 
     message->key_rotate->name = wire_string(name);
+    return ask(message);
+}
+
+enum qh_err naming_prepare(const char *name, enum purpose purpose)
+{
+    Quadhsm__Request *message = OP(KEY_PREPARE, 3, key_rotate);
+
+    message->key_prepare->name = wire_string(name);
+    message->key_prepare->purpose = purpose;
+    return ask(message);
+}
+
+enum qh_err naming_promote(const char *name, uint32_t version)
+{
+    Quadhsm__Request *message = OP(KEY_PROMOTE, 3, key_promote);
+
+    message->key_promote->name = wire_string(name);
+    message->key_promote->version = version;
+    return ask(message);
+}
+
+size_t naming_count(const struct template *template)
+{
+    Quadhsm__Request *message = OP(FIND, 3, find);
+
+    message->find->template_ = list_of(template, &message->find->n_template_);
     ck_assert_int_eq(ask(message), QH_OK);
+    return fixture.answer->objects->n_objects;
+}
+
+uint64_t naming_rotate(const char *name)
+{
+    ck_assert_int_eq(naming_try_rotate(name), QH_OK);
     return named_version(naming_object(naming_head(name)));
 }
 

@@ -49,6 +49,12 @@ enum qh_err naming_create(const struct template *template);
 enum qh_err naming_adopt(struct naming_id id, const char *name);
 /* Returns the new version. */
 uint64_t naming_rotate(const char *name);
+/* The same without the demand that it succeeds, and its two steps. */
+enum qh_err naming_try_rotate(const char *name);
+enum qh_err naming_prepare(const char *name, enum purpose purpose);
+enum qh_err naming_promote(const char *name, uint32_t version);
+/* Returns the number of objects that a search finds. */
+size_t naming_count(const struct template *template);
 enum qh_err naming_set(struct naming_id id, const struct template *changes);
 enum qh_err naming_copy(struct naming_id id, const char *label);
 enum qh_err naming_set_flag(struct naming_id id, CK_ATTRIBUTE_TYPE type, bool flag);
