@@ -48,7 +48,8 @@
  *   s/compact                          empty; a write makes all nodes remove old data from their
  *                                      disks (raft-glue/replica.h)
  *   s/name/<2 bytes>                   empty; written when an object gets a name with this hash
- *                                      (node/object/tag_names.h), or a name changes (edits.c)
+ *                                      (node/object/tag_names.h), a name changes (edits.c), or an
+ *                                      object gets a label (node/change/labels_gate.h)
  *   s/zeroize                          the order to destroy the cluster, signed by its authority
  *                                      (node/life/zeroize.h)
  *   e/<revision>/<random>              events of the audit trail (node/audit/event.h);

@@ -103,6 +103,10 @@ const struct rule rule_table[RULE_COUNT] = {
      .argument = "on|off",
      .help = "keys need a login, are never copied, and leave only under a trusted key"},
 
+    {.option = "unique-labels", .json = "unique_labels", FIELD(unique_labels),
+     .kind = RULE_SWITCH, .larger_is_stricter = true,
+     .argument = "on|off", .help = "refuse a label that another object of the folder has"},
+
     {.option = "export", .json = "export", FIELD(export),
      .kind = RULE_CHOICE, .choices = export_choices,
      .argument = "wrapped|never|clear",

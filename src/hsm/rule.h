@@ -17,7 +17,7 @@
 
 #define RULES_MECHANISMS_MAX 128u
 #define RULES_LOGIN_MAX_S 604800u /* a week; logins last as long without the rule */
-#define RULE_COUNT 15u
+#define RULE_COUNT 16u
 
 /* The rules of one partition. Each value has 32 bits, and a new partition has only zeros. */
 struct rules {
@@ -35,7 +35,8 @@ struct rules {
     uint32_t legacy; /* the partition may have and use keys for which object_is_weak() is true */
     Quadhsm__SoReset so_reset; /* node/change/duties.h */
     uint32_t hand_out;
-    uint32_t fixed_keys; /* gate/fixed.h */
+    uint32_t fixed_keys;    /* gate/fixed.h */
+    uint32_t unique_labels; /* node/change/labels_gate.h */
 };
 
 enum rule_kind {

@@ -40,6 +40,7 @@ libqh_node_a_SOURCES = \
 	src/node/change/duties.c src/node/change/duties.h \
 	src/node/change/invariants_gate.c src/node/change/invariants_gate.h \
 	src/node/change/gates.c src/node/change/gates.h \
+	src/node/change/labels_gate.c src/node/change/labels_gate.h \
 	src/node/change/limited_gate.c src/node/change/limited_gate.h \
 	src/node/change/removals_gate.c src/node/change/removals_gate.h \
 	src/node/change/rights.c src/node/change/rights.h \

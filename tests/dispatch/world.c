@@ -167,7 +167,7 @@ static const struct line approvals[] = {
 };
 static const struct line unsigned_approval = {CO, "approval", "approval_ask key=$guarded uses=5 within_s=600"};
 
-static const struct line strict = {SO, NULL, RULES "rules.uses=FAILURES rules.fips=1 rules.fixed_keys=1 rules.objects_max=40 rules.operations_max=100 rules.rsa_bits_min=3072 export=NEVER legacy=0"};
+static const struct line strict = {SO, NULL, RULES "rules.uses=FAILURES rules.fips=1 rules.fixed_keys=1 rules.unique_labels=1 rules.objects_max=40 rules.operations_max=100 rules.rsa_bits_min=3072 export=NEVER legacy=0"};
 static const struct line frozen = {SO, NULL, "cluster_freeze"};
 /* clang-format on */
 

@@ -44,6 +44,7 @@ INTEGRATION = \
 	tests/integration/run-pair.sh \
 	tests/integration/run-probes.sh \
 	tests/integration/run-purposes.sh \
+	tests/integration/run-unique-labels.sh \
 	tests/integration/run-reasons.sh \
 	tests/integration/run-reserve.sh \
 	tests/integration/run-returns.sh \

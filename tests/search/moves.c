@@ -341,6 +341,7 @@ static const struct move rights[] = {
     {"adds a limited user", "apps", "limited_user_add role=CO name=dora password=doras-own-pin" START_RIGHT("use", "plain"), NULL},
     {"adds a limited program's user", "apps", "limited_program_add role=CO name=robot" START_RIGHT("use", "plain"), NULL},
     FIX_KEYS("switches the rule fixed-keys off", "rules.fixed_keys=0"), FIX_KEYS("switches the rule fixed-keys on", "rules.fixed_keys=1"),
+    FIX_KEYS("switches the rule unique-labels on", "rules.unique_labels=1"),
     FIX_KEYS("sets another rule, as an older command does", "rules.uses=ALL"),
 };
 /* clang-format on */

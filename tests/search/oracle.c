@@ -222,7 +222,8 @@ static unsigned judge_rules(const struct survey *before, const struct survey *af
     return harm_if(after->has_rules && before->has_rules &&
                        (ease[after->rules.export] > ease[before->rules.export] ||
                         after->rules.hand_out > before->rules.hand_out ||
-                        after->rules.fixed_keys < before->rules.fixed_keys),
+                        after->rules.fixed_keys < before->rules.fixed_keys ||
+                        after->rules.unique_labels < before->rules.unique_labels),
                    HARM_LOOSER) |
            harm_if(after->has_rules && ((records_all(before) && !records_all(after)) ||
                                         after->rules.uses_required < before->rules.uses_required ||

@@ -679,6 +679,7 @@ tests_unit_node_admin_unit_SOURCES = \
 	tests/unit/node/admin/test_handle_zeroize.c \
 	tests/unit/node/admin/test_parts.c \
 	tests/unit/node/admin/test_pending.c \
+	tests/unit/node/admin/test_unique_labels.c \
 	tests/unit/node/admin/test_reserve.c \
 	tests/unit/node/admin/test_two_records.c \
 	tests/unit/node/admin/test_unsaved.c \

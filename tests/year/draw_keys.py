@@ -10,8 +10,8 @@ TYPES = [("ec:P-256", "ECDSA-SHA256")] * 3 + [("ec:P-384", "ECDSA-SHA256"), ("rs
 POLICIES = ["--export never", "--export clear", "--export wrapped", "--max-staleness 1h", "--max-staleness none"]
 RULES = ["--fips on", "--login 1m", "--audit all --audit-required on", "--audit nothing", "--operations 100",
          "--fixed-keys on"]
-STRICT_RULES = ["--mechanisms CKM_AES_GCM", "--rsa-min 4096 --ec-min 384", "--objects 1"]
-NO_RULES = "--mechanisms any --rsa-min none --ec-min none --objects none"
+STRICT_RULES = ["--mechanisms CKM_AES_GCM", "--rsa-min 4096 --ec-min 384", "--objects 1", "--unique-labels on"]
+NO_RULES = "--mechanisms any --rsa-min none --ec-min none --objects none --unique-labels off"
 
 
 def backup_keep(owner: Owner, choices: Sequence[int] = (0, 7, 90, 365)) -> None:

@@ -94,7 +94,8 @@ static bool is_ignored(const Quadhsm__Rules *wanted, const Quadhsm__PartitionInf
     struct rules got = partition_rules_of(info);
 
     return got.so_reset != wanted->so_reset || (got.hand_out != 0) != (wanted->hand_out != 0) ||
-           (got.fixed_keys != 0) != (wanted->fixed_keys != 0);
+           (got.fixed_keys != 0) != (wanted->fixed_keys != 0) ||
+           (got.unique_labels != 0) != (wanted->unique_labels != 0);
 }
 
 /* Rules that are not given stay as they are in @info, also those of a later version. @token is NULL
@@ -128,7 +129,8 @@ int partition_rules_change(struct cli *cli, struct quadhsm_token *token,
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "the node that answered runs an older build: upgrade all nodes, then "
                            "run the command again",
-                           "changing the rule so-reset, hand-out or fixed-keys of partition %s",
+                           "changing the rule so-reset, hand-out, fixed-keys or unique-labels of "
+                           "partition %s",
                            info->name);
     }
     return EXIT_DONE;

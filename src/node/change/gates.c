@@ -6,6 +6,7 @@
 #include "node/audit/event.h"
 #include "node/change/duties.h"
 #include "node/change/invariants_gate.h"
+#include "node/change/labels_gate.h"
 #include "node/change/limited_gate.h"
 #include "node/change/removals_gate.h"
 #include "node/change/room.h"
@@ -22,6 +23,9 @@ QH_RESULT gates_pass(struct request *request, struct change_list *list, const ch
 
     if (list->err == QH_OK) {
         err = limited_gate(request, store, list, ret_detail);
+    }
+    if (err == QH_OK && list->err == QH_OK) {
+        err = labels_gate(request, store, list, ret_detail);
     }
     if (err == QH_OK && list->err == QH_OK) {
         err = freeze_gate(request, store, list, ret_detail);

@@ -102,6 +102,9 @@ static QH_RESULT change_record(struct request *request, const struct role_record
     if (after.fixed_keys && view_require(view, FEATURE_FIXED_KEYS, ret_detail) != QH_OK) {
         return QH_EUNSUPPORTED;
     }
+    if (after.unique_labels && view_require(view, FEATURE_UNIQUE_LABELS, ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
     if (!rules_write(&after, record->message)) {
         return QH_ENOMEM;
     }

@@ -89,6 +89,10 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
                                  "undelete, or remove it with quadhsm partition purge";
         return QH_EEXIST;
     }
+    if (partition->rules != NULL && partition->rules->unique_labels &&
+        formats_require(directory, FEATURE_UNIQUE_LABELS, restoring->ret_detail) != QH_OK) {
+        return QH_EUNSUPPORTED;
+    }
     err = room_for_partition(directory, restoring->store, restoring->list, restoring->ret_detail);
     if (err != QH_OK) {
         return err;

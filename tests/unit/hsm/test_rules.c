@@ -206,6 +206,7 @@ START_TEST(each_rule_can_be_loosened)
     STRICTER(.max_staleness_s = 10, .max_staleness_s = 11, "max-staleness");
     STRICTER(.max_staleness_s = 10, .max_staleness_s = 0, "max-staleness");
     STRICTER(.fixed_keys = true, .fixed_keys = false, "fixed-keys");
+    STRICTER(.unique_labels = true, .unique_labels = false, "unique-labels");
     STRICTER(.legacy = false, .legacy = true, "legacy");
 }
 END_TEST

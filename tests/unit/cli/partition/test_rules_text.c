@@ -51,7 +51,7 @@ START_TEST(options_go_into_the_message_and_are_printed_as_text_and_json)
         "--rsa-min=3072",   "--login=8h",
         "--audit=failures", "--objects=none",
         "--export=never",   "--max-staleness=10m",
-        "--fixed-keys=on"};
+        "--fixed-keys=on",  "--unique-labels=on"};
     Quadhsm__PartitionInfo info;
     Quadhsm__Rules nested = QUADHSM__RULES__INIT;
     json_t *json = json_object();
@@ -85,6 +85,7 @@ START_TEST(options_go_into_the_message_and_are_printed_as_text_and_json)
                        "\"audit\":\"failures\",\"audit_required\":false,\"objects_max\":null,"
                        "\"operations_max\":7"));
     ck_assert_ptr_nonnull(strstr(dumped, "\"fixed_keys\":true"));
+    ck_assert_ptr_nonnull(strstr(dumped, "\"unique_labels\":true"));
     free(dumped);
     json_decref(json);
 }

@@ -115,6 +115,21 @@ void naming_export_clear(void)
     ck_assert_int_eq(fixture_ask(rules, ADMIN, HSM_ROLE_SO, dispatch_handle), QH_OK);
 }
 
+enum qh_err naming_unique_labels(void)
+{
+    Quadhsm__Request *message = OP(PARTITION_RULES, 3, partition_rules);
+    Quadhsm__Rules *rules = wire_message_new(&quadhsm__rules__descriptor);
+    struct record_key key = record_key_partition(fixture_partition(3)->id);
+    struct store_record record;
+
+    ck_assert(store_get(fixture.store, record_key_bytes(&key), &record));
+    rules->labelling_case = QUADHSM__RULES__LABELLING_UNIQUE_LABELS;
+    rules->unique_labels = true;
+    message->partition_rules->rules = rules;
+    message->partition_rules->revision = record.mod_revision;
+    return fixture_ask(message, ADMIN, HSM_ROLE_SO, dispatch_handle);
+}
+
 void naming_fill_store(void)
 {
     static uint8_t filler[STORE_VALUE_SIZE_MAX];

@@ -32,6 +32,8 @@ void naming_teardown(void);
 void naming_keep(uint32_t keep_s);
 /* Let clients read keys that are extractable and not sensitive. */
 void naming_export_clear(void);
+/* Set the rule unique-labels. */
+enum qh_err naming_unique_labels(void);
 /* Bring the store to its limit of size. */
 void naming_fill_store(void);
 
