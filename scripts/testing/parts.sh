@@ -120,7 +120,7 @@ row kmip all wait in_gcc cluster,kmip \
     'KMIP with PyKMIP and libmongocrypt, races, bad input and limits' tests/gateway/run-{kmip,setup}.sh
 row keys all wait in_gcc cluster,released,clouds,kmip,grpc \
     'each restriction of a key on each path of each interface, and an upgrade with versions' \
-    tests/gateway/run-{issuer-upgrade,purposes,restrictions,upgrade,upgrade-12}.sh
+    tests/gateway/run-{issuer-upgrade,purposes,restrictions,two-steps,upgrade,upgrade-12}.sh
 row explain long wait in_gcc cluster,clouds,kmip,grpc \
     'quadhsm rights explain beside each request of the table of restrictions' tests/gateway/run-restrictions.sh
 row detours all,long wait in_gcc cluster,clouds,kmip,grpc \

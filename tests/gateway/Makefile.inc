@@ -19,6 +19,7 @@ GATEWAY_SCENARIOS = \
 	tests/gateway/run-purposes.sh \
 	tests/gateway/run-replace.sh \
 	tests/gateway/run-restrictions.sh \
+	tests/gateway/run-two-steps.sh \
 	tests/gateway/run-scarce.sh \
 	tests/gateway/run-setup.sh \
 	tests/gateway/run-status.sh \

@@ -5,9 +5,9 @@
 . "$(dirname "${BASH_SOURCE[0]}")/interop.sh"
 
 makes_keys() {
-    settled guide_sh 'key generate' && guide_sh 'key request' && issue site && cp site.crt /etc/ssl/ &&
+    settled guide_sh 'key generate' && guide_sh 'key request site ' && issue site && cp site.crt /etc/ssl/ &&
         settled guide_with 'key generate' site rsa ec:P-256 rsa:2048 &&
-        guide_with 'key request' site rsa '--out rsa.csr' '--self-signed --out /etc/ssl/rsa.crt' &&
+        guide_with 'key request site ' site rsa '--out rsa.csr' '--self-signed --out /etc/ssl/rsa.crt' &&
         cat authority.crt /etc/ssl/rsa.crt >both.crt
 }
 

@@ -13,6 +13,7 @@ INTEROP_TESTS = \
 	tests/interop/run-p11tool.sh \
 	tests/interop/run-pkcs11-tool.sh \
 	tests/interop/run-postquantum.sh \
+	tests/interop/run-tls-rotation.sh \
 	tests/interop/run-tools.sh
 dist_check_SCRIPTS += $(INTEROP_TESTS)
 TESTS += $(INTEROP_TESTS)

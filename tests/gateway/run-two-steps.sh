@@ -1,0 +1,95 @@
+#!/bin/bash
+# Rotations in two steps through the command, the module and Transit, on keys that 3531b0ce has made and rotated. Under a hold,
+# neither a pending version nor the rule unique-labels is written. Ends with "N passed, N failed".
+# shellcheck disable=SC2317 # check calls the functions
+set -u
+# shellcheck source=tests/gateway/lib.sh
+. "$(dirname "$0")/lib.sh"
+need openssl curl pkcs11-tool
+released_find 3531b0ce || skip "$released"
+cd "$work" || exit 1
+
+po() { "$quadhsm" "$@" --partition apps --pin-file "$pins/po"; }
+id_of() { key show "$1" --json | sed -n 's/.*"id": "\(.*\)".*/\1/p' | head -n 1; } # KEY
+
+# pkcs11-tool searches by both the id and the label here.
+reads() { # KEY LABEL pubkey|cert
+    pkcs11-tool --module "$released/.libs/libquadhsm-pkcs11.so" --token-label apps --read-object --type "$3" --id "$(id_of "$1")" \
+        --label "$2" --output-file read.der
+}
+certifies() { # KEY
+    key request "$1" --subject /CN=site --self-signed --out "$1.crt" && key import "$1.crt" --label "$1"
+}
+by_release() { # COMMAND...
+    local quadhsm=$released/quadhsm
+
+    "$@"
+}
+
+node_daemon[alpha]=$released/quadhsmd
+run by_release cluster_single
+echo 'timeout_ms: 60000' >>"$QUADHSM_CONFIG"
+run by_release partition_make apps
+run by_release key generate --type ec:P-256 --label site
+run by_release key rotate site
+run by_release certifies site
+run by_release key generate --type ec:P-256 --label plain
+check_refused "an older node makes no pending version" 1 'upgrade all nodes' key rotate plain --prepare
+check_refused "and takes no rule unique-labels" 1 'upgrade all nodes' officer partition rules apps --unique-labels on
+check "the key has got no name" prints_no plain key versions
+
+run node_stop alpha
+node_daemon[alpha]=$bin/quadhsmd
+run install -m 600 /dev/null alpha/hold-format
+run node_restart alpha
+run soon prints '^format 15, held' "$quadhsm" cluster status
+check_refused "a hold allows no pending version" 1 'format --finalize' key rotate site --prepare
+check_refused "and no rule" 1 'format --finalize' officer partition rules apps --unique-labels on
+check "a version that the release has rotated is found by its id and former label" reads site:v1 site pubkey
+check_refused "but not by another label" 1 'not found' reads site:v1 plain pubkey
+run officer cluster format --finalize --yes
+run soon prints "^format $(format_current), held; all nodes read it" "$quadhsm" cluster status
+
+# ---- a pending version
+
+run officer partition rules apps --unique-labels on
+run gateway_make
+run gateway_user shop co
+check_refused "the two steps are two commands" 2 'give one' key rotate site --prepare --promote
+check_refused "nothing is pending at first" 1 'no version is pending' key rotate site --promote
+check "a version is prepared" prints '"pending_version": 3' key rotate site --prepare --json
+check "the list of versions shows it" prints '^ *3 +site:v3 .*pending' key versions site
+check "the released command does not take it for the newest" prints_no site:v3 by_release key versions site
+check "it gets its certificate" certifies site:v3
+check "the name still means version 2" prints 'site, version 2$' key show site
+check_refused "no rotation overtakes it" 1 'key rotate site --promote.*key destroy site:v3' key rotate site
+check "nor does one of Transit" gateway_answers 400 pending shop POST transit/keys/site/rotate
+check "Transit has version 2 as the latest" gateway_answers 200 '"latest_version": *2' shop GET transit/keys/site
+check "and lists no other" not grep '"3"' printed
+check "it signs with version 2" gateway_answers 200 vault:v2: shop POST transit/sign/site '{"input":"eA=="}'
+check "and not with version 3" gateway_answers 400 pending shop POST transit/sign/site '{"input":"eA==","key_version":3}'
+
+run po user add signer --role co --allow sign:site --new-password-file "$pins/co"
+check_refused "a promotion needs the right create" 1 'lacks the right create' key rotate site --promote --user signer
+check_refused "and a version that is pending" 1 'no pending version 1' key rotate site:v1 --promote
+check "the version is promoted" prints 'site has version 3 now' key rotate site --promote
+check "Transit signs with it" gateway_answers 200 vault:v3: shop POST transit/sign/site '{"input":"eA=="}'
+check "its certificate has the label" reads site site cert
+check "the old one has that of its key" reads site:v2 site:v2 cert
+check "the trail has the first step" prints 'key_prepare.*version=3' officer audit list --key site
+check "and the second" prints 'key_promote.*version=3' officer audit list --key site
+
+# ---- a limited user, and a schedule
+
+run po user add rotator --role co --allow create:data --new-password-file "$pins/co"
+run key generate --type aes:256 --name data
+check "the right create prepares" key rotate data --prepare --user rotator
+check_refused "a pending version encrypts nothing" 1 pending key encrypt data:v2 --in site.crt --out sealed
+check "and promotes" key rotate data:v2 --promote --user rotator
+run key rotate data --prepare
+run key set data --rotate-every 5s
+check "a schedule waits for a pending version" process_soon alpha grep -q 'scheduled rotation has failed: a version is pending' alpha.log
+run key set data --rotate-every off
+check "which can be given up" key destroy data:v3 --yes
+check "its number stays used" prints 'data has version 4 now' key rotate data
+finish
