@@ -61,6 +61,12 @@ libqh_base_la_SOURCES = \
 	src/base/version.c src/base/version.h
 libqh_base_la_LIBADD = $(SODIUM_LIBS)
 
+# Only the shared objects link this, with these flags.
+noinst_LTLIBRARIES += libqh-own-heap.la
+libqh_own_heap_la_SOURCES = src/base/os/own_heap_linux.c
+OWN_HEAP_LDFLAGS = -Wl,--wrap=strdup,--wrap=strndup,--wrap=reallocarray \
+	-Wl,--wrap=asprintf,--wrap=vasprintf,--wrap=__asprintf_chk,--wrap=__vasprintf_chk
+
 # packaging/windows/Makefile builds these.
 EXTRA_DIST += \
 	src/base/os/windows/account_windows.c \

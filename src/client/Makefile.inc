@@ -105,10 +105,10 @@ include_HEADERS += src/client/quadhsm.h src/client/quadhsm_constants.h src/clien
 lib_LTLIBRARIES += libquadhsm.la
 # The client needs only the table of parameter sets from crypto.
 libquadhsm_la_SOURCES = src/crypto/key/pq_set.c src/crypto/key/pq_set.h
-libquadhsm_la_LIBADD = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la
+libquadhsm_la_LIBADD = libqh-client.la libqh-config.la libqh-wire.la libqh-proto.la libqh-base.la libqh-own-heap.la
 # The library stays loaded, because a thread may still wait for a name server (base/resolver.h).
 libquadhsm_la_LDFLAGS = $(AM_LDFLAGS) -version-info 3:0:3 -no-undefined -Wl,-z,nodelete -Wl,--gc-sections \
-	-Wl,--version-script=$(srcdir)/src/client/libquadhsm.map
+	$(OWN_HEAP_LDFLAGS) -Wl,--version-script=$(srcdir)/src/client/libquadhsm.map
 EXTRA_libquadhsm_la_DEPENDENCIES = src/client/libquadhsm.map
 EXTRA_DIST += src/client/libquadhsm.map src/client/quadhsm.pc.in
 

@@ -14,5 +14,6 @@ libqh_config_la_SOURCES = \
 	src/config/node_config.c src/config/node_config.h \
 	src/config/problems.c src/config/problems.h \
 	src/config/rclone_config.c src/config/rclone_config.h \
-	src/config/values.c src/config/values.h
+	src/config/values.c src/config/values.h \
+	src/config/yaml_events.c src/config/yaml_events.h
 libqh_config_la_LIBADD = $(YAML_LIBS)

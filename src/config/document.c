@@ -8,6 +8,7 @@
 #include "base/assert.h"
 #include "base/buffer.h"
 #include "base/text.h"
+#include "config/yaml_events.h"
 
 #define NO_BREAK_SPACE "\xc2\xa0"
 
@@ -237,11 +238,15 @@ static QH_RESULT read_events(struct reader *reader, yaml_parser_t *parser, struc
     enum qh_err err = QH_OK;
     bool ended = false;
 
+    reader->line = yaml_events_find_tag_directive(text, DOCUMENT_ENTRIES_MAX);
+    if (reader->line != 0) {
+        return refuse(reader, NULL, "has a directive (%TAG), which no value needs; remove it");
+    }
     yaml_parser_set_input_string(parser, text.base, text.size);
     while (err == QH_OK && !ended) {
         yaml_event_t event;
 
-        if (yaml_parser_parse(parser, &event) == 0) {
+        if (!yaml_events_next(parser, &event)) {
             return refuse_syntax(reader, parser, text);
         }
         err = read_event(reader, &event);

@@ -50,12 +50,12 @@ libqh_pkcs11_la_SOURCES = \
 pkcs11dir = $(libdir)/pkcs11
 pkcs11_LTLIBRARIES = libquadhsm-pkcs11.la
 libquadhsm_pkcs11_la_SOURCES =
-libquadhsm_pkcs11_la_LIBADD = libqh-pkcs11.la $(CLIENT_LIBS)
+libquadhsm_pkcs11_la_LIBADD = libqh-pkcs11.la $(CLIENT_LIBS) libqh-own-heap.la
 # The linker leaves out each file of these libraries that the module does not reach. tests/checks/built.sh checks this.
 # Stays where it is after dlclose(): an application that unloads it without C_Finalize leaves a thread behind
 # that is still in it, and one that loads it again finds what is made once for a process.
 libquadhsm_pkcs11_la_LDFLAGS = $(AM_LDFLAGS) -module -avoid-version -shared -Wl,-z,nodelete -Wl,--gc-sections \
-	-Wl,--version-script=$(top_srcdir)/src/pkcs11/quadhsm-pkcs11.map
+	$(OWN_HEAP_LDFLAGS) -Wl,--version-script=$(top_srcdir)/src/pkcs11/quadhsm-pkcs11.map
 EXTRA_libquadhsm_pkcs11_la_DEPENDENCIES = src/pkcs11/quadhsm-pkcs11.map
 EXTRA_DIST += src/pkcs11/quadhsm-pkcs11.map
 

@@ -23,6 +23,11 @@ export LC_ALL=C
 not_for_clients='^((node|deploy|gateway)_config_|qhrec_|pki_(cert|key|issue|authority|request)|caller_chain_|backup_|recovery_'
 not_for_clients="$not_for_clients|paper_|audit_|password_|signer_|key_generate_)"
 
+# Functions of libc that can return or resize a block of the host's allocator (src/base/os/own_heap_linux.c). getcwd() and
+# realpath() do so only without a buffer.
+allocating='(__)?(strn?dup|wcsdup|v?asprintf|reallocarray|getline|getdelim|open_memstream|scandir(at)?(64)?|tempnam'
+allocating="$allocating|get_current_dir_name|canonicalize_file_name|backtrace_symbols)(_chk)?"
+
 is_elf() {
     [ "$(head -c 4 "$1" | od -An -tx1 | tr -d ' \n')" = 7f454c46 ]
 }
@@ -43,6 +48,7 @@ check_common() { # FILE: for programs and shared objects
         if grep -Eq ' UND (posix_spawnp?|exec[lv]p?e?)(@|$)' "$work/symbols"; then
             echo "$1: starts programs"
         fi
+        grep -Eo " UND $allocating(@|\$)" "$work/symbols" | sed "s|^ UND \([^@]*\).*|$1: libc allocates for it in \1()|"
         nm --defined-only "$1" 2>/dev/null | awk -v file="$1" -v names="$not_for_clients" '
             $3 ~ names { print file ": contains " $3 ", which no client needs"; exit }'
         ;;

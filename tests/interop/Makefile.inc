@@ -3,6 +3,7 @@ INTEROP_TESTS = \
 	tests/interop/run-calls.sh \
 	tests/interop/run-conform.sh \
 	tests/interop/run-database.sh \
+	tests/interop/run-deepbind.sh \
 	tests/interop/run-dialects.sh \
 	tests/interop/run-ejbca.sh \
 	tests/interop/run-go.sh \
@@ -32,6 +33,10 @@ tests_interop_qh_handshakes_LDADD = libqh-base.la $(OPENSSL_LIBS)
 check_PROGRAMS += tests/interop/qh-database
 tests_interop_qh_database_SOURCES = tests/interop/database.c
 tests_interop_qh_database_LDADD = libqh-base.la
+
+# A host that has none of the module's libraries.
+check_PROGRAMS += tests/interop/qh-signers
+tests_interop_qh_signers_SOURCES = tests/ports/signers.c tests/ports/loader_linux.c
 
 # An application with much data, while a node dies.
 check_PROGRAMS += tests/interop/qh-long

@@ -41,6 +41,11 @@ tests_lib_loaded_dice_la_SOURCES = tests/lib/loaded_dice.c
 tests_lib_loaded_dice_la_CFLAGS = -std=gnu11
 tests_lib_loaded_dice_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
 
+check_LTLIBRARIES += tests/lib/other_heap.la
+tests_lib_other_heap_la_SOURCES = tests/lib/other_heap.c
+tests_lib_other_heap_la_CFLAGS = -std=gnu11
+tests_lib_other_heap_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
+
 # Scripts source it, cluster.sh among them.
 EXTRA_DIST += tests/lib/clock.sh tests/lib/doctor.sh tests/lib/sftp.sh tests/lib/guide.awk tests/lib/guide.sh
 EXTRA_DIST += tests/lib/guide-keys.sh tests/lib/guide_keys.py

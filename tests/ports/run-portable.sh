@@ -60,6 +60,7 @@ check_openssl() {
     check "the portable module does not" ignores_openssl_cnf sign_once "$module"
     check "nor does the portable command" ignores_openssl_cnf client_key public portable
     check "the module works in a program with another OpenSSL, and uses none of its functions" runs_beside_openssl
+    LD_PRELOAD=$bin/tests/lib/.libs/other_heap.so check "and under RTLD_DEEPBIND, beside another allocator" sign_once "$module"
 
     printf secret >"$work/passphrase"
     run openssl genpkey -algorithm EC -pkeyopt ec_paramgen_curve:P-256 -out "$work/old.key"

@@ -152,7 +152,7 @@ static char *read_text(const char *folder, const char *name)
 {
     char path[PATH_MAX];
     char *text = NULL;
-    size_t room = 0;
+    size_t room = 0, size = 0;
     FILE *file;
 
     (void)snprintf(path, sizeof path, "%s/%s", folder, name);
@@ -160,9 +160,22 @@ static char *read_text(const char *folder, const char *name)
     if (file == NULL) {
         return NULL;
     }
-    if (getdelim(&text, &room, '\0', file) < 0) {
+    /* libc must not allocate the text (own_heap_linux.c). */
+    while (size == room) {
+        char *larger = realloc(text, 2 * room + BUFSIZ);
+
+        if (larger == NULL) {
+            break;
+        }
+        text = larger;
+        room = 2 * room + BUFSIZ;
+        size += fread(text + size, 1, room - size, file);
+    }
+    if (size == 0 || size == room) {
         free(text);
         text = NULL;
+    } else {
+        text[size] = '\0';
     }
     (void)fclose(file);
     return text;

@@ -59,9 +59,21 @@ bool file_is_readable(const char *path)
     return faccessat(AT_FDCWD, path, R_OK, AT_EACCESS) == 0;
 }
 
+/* Returns NULL after an error. libc must not allocate the text (own_heap_linux.c). Owns: free(). */
+static char *current_folder(void)
+{
+    char *folder = malloc(PATH_MAX);
+
+    if (folder != NULL && getcwd(folder, PATH_MAX) == NULL) {
+        free(folder);
+        return NULL;
+    }
+    return folder;
+}
+
 void file_make_absolute(char **path)
 {
-    char *folder = *path == NULL || file_is_absolute(*path) ? NULL : getcwd(NULL, 0);
+    char *folder = *path == NULL || file_is_absolute(*path) ? NULL : current_folder();
     char *joined;
 
     if (folder != NULL && asprintf(&joined, "%s/%s", folder, *path) >= 0) {
@@ -183,7 +195,7 @@ static bool walk_is_safe(struct walk *walk, const char *path)
 bool file_find_foreign(const char *path, char *ret_part, size_t room)
 {
     MEMORY_SCOPED struct walk *walk = malloc(sizeof *walk);
-    MEMORY_SCOPED char *current = file_is_absolute(path) ? strdup("/") : getcwd(NULL, 0);
+    MEMORY_SCOPED char *current = file_is_absolute(path) ? strdup("/") : current_folder();
     const char *part = path;
 
     if (walk != NULL && current != NULL) {

@@ -529,6 +529,8 @@ START_TEST(invalid_or_unsupported_yaml_is_reported_with_its_line)
     refuses("node: a\nregion: \xff\n", "n.yaml:2: is not YAML: ");
     refuses("node: &a b\n", "n.yaml:1: has an anchor");
     refuses("peer: &a {listen: x}\n", "n.yaml:1: has an anchor");
+    refuses("%TAG !e! tag:e,2000:\n---\nnode: a\n", "n.yaml:1: has a directive (%TAG)");
+    refuses("node: a\n...\n%TAG ! tag:e,2000:\n---\n", "n.yaml:3: has a directive (%TAG)");
     refuses("node: *a\n", "n.yaml:1: has an alias");
     refuses("node: a\n? [b]\n: c\n", "n.yaml:2: has a list or section for a key");
     refuses(SMALL "---\nnode: b\n", "n.yaml:10: has a second document");
