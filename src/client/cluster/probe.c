@@ -737,7 +737,7 @@ void probe_start(struct quadhsm *handle)
 {
     struct prober *prober = &handle->prober;
 
-    if (!prober_reset_wakeup(prober)) {
+    if (!guest_admits_threads() || !prober_reset_wakeup(prober)) {
         return;
     }
     prober->stop = false;

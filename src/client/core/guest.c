@@ -21,6 +21,11 @@
 #define SETTLE_US 50000u /* for other threads to leave the gate, if nobody can wait for it */
 #define NOTE_ROOM 2048u  /* bytes; glibc keeps smaller blocks in a cache that calloc() ignores */
 
+#define SCOUT_START_MS 1500u /* for a new thread to run on a busy machine */
+#define SCOUT_PASS_MS 50u    /* for a call that takes microseconds unless it blocks */
+#define SCOUT_POLL_US 100u
+#define SCOUT_STACK_SIZE ((size_t)512 << 10)
+
 static _Thread_local struct {
     struct thread_state state;
     OSSL_LIB_CTX *library; /* the application's default */
@@ -154,6 +159,63 @@ bool guest_setup(void)
 OSSL_LIB_CTX *guest_library(void)
 {
     return library;
+}
+
+/* ---- other threads while openssl.cnf is loaded ---- */
+
+/* OpenSSL does not tell whether it is loading the file, so a thread tries to pass. That thread has
+ * no other work, because nobody can wait for its end while it is blocked. */
+static struct {
+    atomic_long pid; /* of the process that has started it */
+    atomic_uint_least64_t until_ms;
+    atomic_bool passed;
+} scout;
+
+static void *try_openssl(void *unused)
+{
+    (void)unused;
+    if (enter_openssl()) {
+        atomic_store(&scout.until_ms, clock_monotonic_ms() + SCOUT_PASS_MS);
+        (void)OPENSSL_init_ssl(0, NULL);
+        OPENSSL_thread_stop();
+        fork_gate_leave();
+    }
+    atomic_store(&scout.passed, true);
+    return NULL;
+}
+
+static bool wait_for_scout(void)
+{
+    while (!atomic_load(&scout.passed) && clock_monotonic_ms() < atomic_load(&scout.until_ms)) {
+        thread_sleep_us(SCOUT_POLL_US);
+    }
+    return atomic_load(&scout.passed);
+}
+
+bool guest_admits_threads(void)
+{
+    long pid = fork_process_id();
+    struct thread thread;
+
+    if (PRIVATE_OPENSSL || atomic_load(&scout.passed)) {
+        return true;
+    }
+    if (atomic_load(&scout.pid) != pid) {
+        atomic_store(&scout.until_ms, clock_monotonic_ms() + SCOUT_START_MS);
+    }
+    if (atomic_exchange(&scout.pid, pid) == pid) {
+        return wait_for_scout();
+    }
+    if (thread_start(try_openssl, NULL, SCOUT_STACK_SIZE, &thread) != QH_OK) {
+        atomic_store(&scout.pid, 0);
+        return false;
+    }
+    if (!wait_for_scout()) {
+        thread_detach(&thread);
+        return false;
+    }
+    thread_join(&thread);
+    return true;
 }
 
 /* ---- the error queue ---- */

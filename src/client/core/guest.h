@@ -30,6 +30,11 @@ bool guest_setup(void);
  * guest_setup() does this too. Returns false if OpenSSL does not start. */
 bool guest_keep_openssl_private(void);
 
+/* Returns false while a new thread would block in OpenSSL. A provider may call the module while its
+ * thread loads openssl.cnf, and newer versions of OpenSSL hold all other threads until then. The
+ * first call in such a host waits for 50 ms. */
+bool guest_admits_threads(void);
+
 /* The client's own library context, which is the thread's default during a call.
  * Owns: the process. */
 OSSL_LIB_CTX *guest_library(void);
