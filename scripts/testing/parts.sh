@@ -162,7 +162,7 @@ row security all wait in_gcc cluster,released \
     'the claims of the threat model' 'tests/security/run-*'
 row module all wait in_gcc cluster \
     'the module in pkcs11-tool, and in hosts that fork, cancel, exit or have their own allocator' \
-    tests/interop/run-{deepbind,hostile,pkcs11-tool}.sh
+    tests/interop/run-{deepbind,hostile,outage,pkcs11-tool}.sh
 row dialects all wait in_gcc cluster,clouds \
     'programs for Luna and CloudHSM' tests/interop/run-dialects.sh
 row interop long wait in_gcc cluster,host,interop,clouds,go \

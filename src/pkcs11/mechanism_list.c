@@ -12,7 +12,7 @@
 static CKR_RESULT find_allowed(CK_SLOT_ID id, struct allowed *ret_allowed)
 {
     struct slot *slot;
-    CK_RV rv = slot_find(id, &slot);
+    CK_RV rv = slot_find_briefly(id, &slot);
 
     if (rv == CKR_OK) {
         module_lock();

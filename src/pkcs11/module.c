@@ -333,7 +333,8 @@ static void release_everything(void)
     }
     handle_table_init(&module.sessions, MODULE_SESSIONS_MAX);
     objects_init(&module.objects);
-    module.slots.read_at_ms = 0;
+    module.slots.read_at_ms = module.slots.failed_at_ms = 0;
+    module.slots.sized_empty = false;
     module_lock();
     search_cache_clear();
     digest_state_clear();

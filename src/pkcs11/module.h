@@ -60,7 +60,9 @@ struct slot {
 struct slot_table {
     struct slot *list[MODULE_SLOTS_MAX];
     size_t count;
-    uint64_t read_at_ms; /* 0: never */
+    uint64_t read_at_ms;   /* 0: never */
+    uint64_t failed_at_ms; /* of the last brief read that had its full time; 0: none has failed */
+    bool sized_empty;      /* the last C_GetSlotList was a size query that counted empty slots */
 };
 
 enum module_operation {

@@ -128,7 +128,7 @@ CK_RV impl_C_CloseAllSessions(CK_SLOT_ID id)
     struct session *session;
     struct slot *slot;
     size_t cursor = 0;
-    CK_RV rv = slot_find(id, &slot);
+    CK_RV rv = slot_find_briefly(id, &slot);
 
     if (rv != CKR_OK) {
         return rv;

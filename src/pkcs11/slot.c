@@ -11,6 +11,7 @@
 #include "base/number.h"
 #include "base/scoped.h"
 #include "client/api/client.h"
+#include "client/core/call_options.h"
 #include "client/core/reason.h"
 #include "pkcs11/client/cluster.h"
 #include "pkcs11/template.h"
@@ -18,6 +19,15 @@
 #define LIST_FRESH_MS 1000u  /* how long the list of partitions is cached */
 #define EVENT_EVERY_MS 2000u /* how often a blocking C_WaitForSlotEvent looks */
 #define ID_MASK 0x7fffffffu  /* of the end of a partition's id, which is its preferred slot id */
+#define BRIEF_MS 1800u       /* keeps a call below 2 s, and covers a first call 400 ms away */
+#define BRIEF_AGAIN_MS 250u  /* for the further calls of a program that has just waited in vain */
+
+/* Programs keep their slots' numbers across C_Finalize, so this lasts as long as the process. The
+ * module's lock protects it. */
+static struct {
+    bool listed;
+    uint8_t partition[QUADHSM_PARTITION_ID_SIZE]; /* of SLOT_SPARE_ID */
+} empty;
 
 /* ---- the list ---- */
 
@@ -53,6 +63,13 @@ static bool is_configured(CK_SLOT_ID id)
         }
     }
     return false;
+}
+
+/* Has C_GetSlotList returned @id as an empty slot? The caller holds the lock. */
+static bool was_empty(CK_SLOT_ID id)
+{
+    return empty.listed &&
+           (cluster_current()->slots.count > 0 ? is_configured(id) : id == SLOT_SPARE_ID);
 }
 
 /* A deleted or renamed partition keeps its configured number until C_Finalize, because sessions and
@@ -125,15 +142,18 @@ static CKR_RESULT make_slot(const struct token_partition *listed)
     return ckr_from_error((int)err, ABOUT_TOKEN);
 }
 
-/* The slots in the first list that is read cause no events. The caller holds the lock. */
+/* The slots in the first list that is read cause no events, unless the program has seen empty slots
+ * in their place. The caller holds the lock. */
 static void note_events(void)
 {
+    bool follows =
+        module_slots()->read_at_ms != 0 || (empty.listed && module_slots()->failed_at_ms != 0);
+
     for (size_t i = 0; i < module_slots()->count; i++) {
         struct slot *slot = module_slots()->list[i];
         bool present = slot->position != SIZE_MAX;
 
-        slot->event =
-            (slot->event || present != slot->was_present) && module_slots()->read_at_ms != 0;
+        slot->event = (slot->event || present != slot->was_present) && follows;
     }
 }
 
@@ -173,7 +193,11 @@ static void place_slots(const struct token_partition *list, size_t count)
     }
     note_events();
     qsort(module_slots()->list, module_slots()->count, sizeof(struct slot *), compare_slots);
+    if (count > 0 && find_partition(empty.partition) == NULL) {
+        memcpy(empty.partition, list[0].public.id, sizeof empty.partition);
+    }
     module_slots()->read_at_ms = clock_monotonic_ms();
+    module_slots()->failed_at_ms = 0;
     module_unlock();
 }
 
@@ -201,6 +225,31 @@ static CKR_RESULT read_list(void)
         place_slots(list, count);
     }
     return rv;
+}
+
+/* Only a lack of memory or of room is an error. Otherwise the old list stays, and the call's log
+ * has the reason. */
+static CKR_RESULT read_list_briefly(void)
+{
+    struct call_options usual = call_options_of_thread(), brief = usual;
+    uint64_t now_ms = clock_monotonic_ms();
+    bool again;
+    CK_RV rv;
+
+    module_lock();
+    again =
+        module_slots()->failed_at_ms != 0 && now_ms < module_slots()->failed_at_ms + LIST_FRESH_MS;
+    module_unlock();
+    brief.end_ms = now_ms + (again ? BRIEF_AGAIN_MS : BRIEF_MS);
+    call_options_set(brief);
+    rv = read_list();
+    call_options_set(usual);
+    if (rv != CKR_OK && !again) {
+        module_lock();
+        module_slots()->failed_at_ms = clock_monotonic_ms();
+        module_unlock();
+    }
+    return rv == CKR_HOST_MEMORY || rv == CKR_DEVICE_MEMORY ? rv : CKR_OK;
 }
 
 static bool list_is_fresh(void)
@@ -255,46 +304,127 @@ bool slot_has_rule_fips(const struct slot *slot)
     return fips;
 }
 
-static struct slot *find_locked(CK_SLOT_ID id, bool *ret_gone)
+/* What the last list says about a slot's number. */
+struct finding {
+    struct slot *slot; /* or NULL */
+    bool present;
+    bool was_empty;
+};
+
+static struct finding look_up(CK_SLOT_ID id)
 {
-    struct slot *slot;
+    struct finding found;
 
     module_lock();
-    slot = find_id(id);
-    *ret_gone = slot != NULL && slot->position == SIZE_MAX;
+    found.slot = find_id(id);
+    found.was_empty = was_empty(id);
+    if (found.slot == NULL && found.was_empty && !is_configured(id)) {
+        found.slot = find_partition(empty.partition);
+    }
+    found.present = found.slot != NULL && found.slot->position != SIZE_MAX;
     module_unlock();
-    return slot;
+    return found;
 }
 
-CKR_RESULT slot_find(CK_SLOT_ID id, struct slot **ret_slot)
+static CKR_RESULT judge(CK_SLOT_ID id, struct finding found, struct slot **ret_slot)
 {
-    bool gone = false;
-    struct slot *slot = find_locked(id, &gone);
-    CK_RV rv;
-
-    if ((slot == NULL || gone) && !list_is_fresh()) {
-        rv = read_list();
-        if (rv != CKR_OK) {
-            return rv;
-        }
-        slot = find_locked(id, &gone);
+    if (found.present) {
+        *ret_slot = found.slot;
+        return CKR_OK;
     }
-    if (slot == NULL) {
-        reason_give(is_configured(id)
-                        ? "client.yaml gives the slot %lu to a partition that this client does not "
-                          "see; compare `slots` with `quadhsm partition list`"
-                        : "no partition has the slot %lu; choose one with `slots` below `pkcs11:` "
-                          "in client.yaml",
-                    id);
-        return CKR_SLOT_ID_INVALID;
-    }
-    if (gone) {
+    if (found.slot != NULL) {
         reason_give(
             "%s", client_refusal(module_client(),
                                  "the partition was deleted, or this client may no longer use it"));
         return CKR_TOKEN_NOT_PRESENT;
     }
-    *ret_slot = slot;
+    if (found.was_empty && !list_is_fresh()) {
+        return CKR_TOKEN_NOT_PRESENT; /* The read that has failed has given the reason. */
+    }
+    reason_give(is_configured(id)
+                    ? "client.yaml gives the slot %lu to a partition that this client does not "
+                      "see; compare `slots` with `quadhsm partition list`"
+                    : "no partition has the slot %lu; choose one with `slots` below `pkcs11:` "
+                      "in client.yaml",
+                id);
+    return found.was_empty ? CKR_TOKEN_NOT_PRESENT : CKR_SLOT_ID_INVALID;
+}
+
+CKR_RESULT slot_find(CK_SLOT_ID id, struct slot **ret_slot)
+{
+    struct finding found = look_up(id);
+
+    if (!found.present && !list_is_fresh()) {
+        CK_RV rv = read_list();
+
+        if (rv != CKR_OK) {
+            return rv;
+        }
+        found = look_up(id);
+    }
+    return judge(id, found, ret_slot);
+}
+
+/* With @refresh, the description of a present token is renewed too. A number that was never listed
+ * has no other source than the cluster, and gets the whole time-out. */
+static CKR_RESULT find_briefly(CK_SLOT_ID id, bool refresh, struct slot **ret_slot)
+{
+    struct finding found = look_up(id);
+
+    if (found.slot == NULL && !found.was_empty) {
+        return slot_find(id, ret_slot);
+    }
+    if ((refresh || !found.present) && !list_is_fresh()) {
+        CK_RV rv = read_list_briefly();
+
+        if (rv != CKR_OK) {
+            return rv;
+        }
+        found = look_up(id);
+    }
+    return judge(id, found, ret_slot);
+}
+
+CKR_RESULT slot_find_briefly(CK_SLOT_ID id, struct slot **ret_slot)
+{
+    return find_briefly(id, false, ret_slot);
+}
+
+/* Has a list been read? A child has its parent's slots. The caller holds the lock. */
+static bool has_list(void)
+{
+    return module_slots()->read_at_ms != 0 || module_slots()->count > 0;
+}
+
+static int compare_ids(const void *left, const void *right)
+{
+    const CK_SLOT_ID *a = left;
+    const CK_SLOT_ID *b = right;
+
+    return *a < *b ? -1 : *a > *b;
+}
+
+/* The caller holds the lock. */
+static CKR_RESULT copy_empty_slots(CK_SLOT_ID *list, CK_ULONG *count)
+{
+    const struct client_config_slots *configured = &cluster_current()->slots;
+    CK_SLOT_ID ids[CLIENT_CONFIG_SLOTS_MAX] = {SLOT_SPARE_ID};
+    CK_ULONG room = template_get_ulong(count);
+    unsigned id_count = configured->count > 0 ? configured->count : 1;
+
+    for (unsigned i = 0; i < configured->count; i++) {
+        ids[i] = configured->list[i].number;
+    }
+    qsort(ids, id_count, sizeof ids[0], compare_ids);
+    empty.listed = true;
+    module_slots()->sized_empty = list == NULL;
+    template_set_ulong(count, id_count);
+    if (list != NULL && room < id_count) {
+        return CKR_BUFFER_TOO_SMALL;
+    }
+    if (list != NULL) {
+        memcpy((void *)list, ids, id_count * sizeof ids[0]);
+    }
     return CKR_OK;
 }
 
@@ -323,26 +453,27 @@ static CKR_RESULT copy_list(CK_SLOT_ID *list, CK_ULONG *count)
 }
 
 /* A size query refreshes the slots. A call with @list returns the slots of the last refresh, if
- * there was one. The known slots remain while no node answers. */
+ * there was one, so that they fit. The known slots remain while no node answers. */
 CK_RV impl_C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_PTR count)
 {
-    bool known;
+    bool sized;
     CK_RV rv = CKR_OK;
 
-    (void)token_present; /* every slot has its token */
     if (count == NULL) {
         return CKR_ARGUMENTS_BAD;
     }
     module_lock();
-    known = module_slots()->read_at_ms != 0;
+    sized = module_slots()->read_at_ms != 0 || (module_slots()->sized_empty && !token_present);
+    module_slots()->sized_empty = false;
     module_unlock();
-    if (list == NULL || !known) {
-        rv = read_list();
+    if (list == NULL || !sized) {
+        rv = token_present ? read_list() : read_list_briefly();
     }
     module_lock();
-    known = known || module_slots()->count > 0; /* a child has its parent's slots */
-    if (rv == CKR_OK || known) {
+    if (has_list()) {
         rv = copy_list(list, count);
+    } else if (rv == CKR_OK) {
+        rv = copy_empty_slots(list, count);
     }
     module_unlock();
     return rv;
@@ -355,11 +486,13 @@ CK_RV impl_C_GetSlotInfo(CK_SLOT_ID id, CK_SLOT_INFO_PTR ret_info)
     CK_SLOT_INFO info;
     char text[sizeof info.slotDescription + 1];
     struct slot *slot;
-    CK_RV rv = ret_info != NULL ? slot_find(id, &slot) : CKR_ARGUMENTS_BAD;
+    struct finding found;
+    CK_RV rv = ret_info != NULL ? slot_find_briefly(id, &slot) : CKR_ARGUMENTS_BAD;
 
     if (rv != CKR_OK && rv != CKR_TOKEN_NOT_PRESENT) {
         return rv;
     }
+    found = look_up(id);
     memset(&info, 0, sizeof info);
     if (rv == CKR_OK) {
         module_lock();
@@ -367,11 +500,13 @@ CK_RV impl_C_GetSlotInfo(CK_SLOT_ID id, CK_SLOT_INFO_PTR ret_info)
         module_unlock();
         info.flags = CKF_TOKEN_PRESENT;
     } else {
-        snprintf(text, sizeof text, "Quadhsm partition, deleted");
+        snprintf(text, sizeof text, "Quadhsm partition, %s",
+                 found.slot != NULL ? "deleted" : "not available");
     }
     module_pad(info.slotDescription, sizeof info.slotDescription, text);
     module_pad(info.manufacturerID, sizeof info.manufacturerID, MODULE_MANUFACTURER);
     info.flags |= cluster_current()->hardware ? CKF_HW_SLOT : 0;
+    info.flags |= found.was_empty ? CKF_REMOVABLE_DEVICE : 0; /* Java and NSS poll such slots. */
     info.hardwareVersion = module_version();
     info.firmwareVersion = module_version();
     memcpy((void *)ret_info, &info, sizeof info);
@@ -465,17 +600,8 @@ CK_RV impl_C_GetTokenInfo(CK_SLOT_ID id, CK_TOKEN_INFO_PTR ret_info)
 {
     CK_TOKEN_INFO info;
     struct slot *slot;
-    CK_RV rv = CKR_OK;
+    CK_RV rv = ret_info != NULL ? find_briefly(id, true, &slot) : CKR_ARGUMENTS_BAD;
 
-    if (ret_info == NULL) {
-        return CKR_ARGUMENTS_BAD;
-    }
-    if (!list_is_fresh()) {
-        rv = read_list();
-    }
-    if (rv == CKR_OK) {
-        rv = slot_find(id, &slot);
-    }
     if (rv != CKR_OK) {
         return rv;
     }

@@ -11,6 +11,7 @@ INTEROP_TESTS = \
 	tests/interop/run-long.sh \
 	tests/interop/run-mechanisms.sh \
 	tests/interop/run-openssl-engine.sh \
+	tests/interop/run-outage.sh \
 	tests/interop/run-p11tool.sh \
 	tests/interop/run-pkcs11-tool.sh \
 	tests/interop/run-postquantum.sh \

@@ -521,6 +521,7 @@ tests_unit_pkcs11_unit_SOURCES = \
 	tests/unit/pkcs11/test_message.c \
 	tests/unit/pkcs11/test_module.c \
 	tests/unit/pkcs11/test_object.c \
+	tests/unit/pkcs11/test_outage.c \
 	tests/unit/pkcs11/test_race.c \
 	tests/unit/pkcs11/test_repair.c \
 	tests/unit/pkcs11/test_search_cache.c \

@@ -303,7 +303,7 @@ START_TEST(while_no_node_answers_the_device_is_away_and_sessions_stay)
     ck_assert_uint_eq(info.state, CKS_RW_USER_FUNCTIONS);
     GIVES(CKR_DEVICE_ERROR, C_GenerateRandom(session, random, sizeof random));
     fake_clock_advance(1100);
-    GIVES(CKR_DEVICE_REMOVED, C_GetTokenInfo(fixture_slot, &token));
+    OK(C_GetTokenInfo(fixture_slot, &token));
     pocket_fail(0, 0);
     OK(C_GetTokenInfo(fixture_slot, &token));
     OK(C_GetSessionInfo(session, &info));
