@@ -243,7 +243,7 @@ groups:
           action: Run "quadhsm cluster status" and do what it says.
 
       - alert: QuadhsmCredentialNeedsCare
-        expr: group by (cluster, finding) (quadhsm:finding{finding=~"credential_(ends|weak|clash)|issuer_late"})
+        expr: group by (cluster, finding) (quadhsm:finding{finding=~"credential_(ends|weak|clash)|issuer_late|pin_last_try"})
         for: 5m
         labels: {severity: warning}
         annotations:

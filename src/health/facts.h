@@ -166,6 +166,7 @@ enum facts_concern {
     FACTS_GATEWAY_USERS,
     FACTS_COPY_FAILED,
     FACTS_ISSUER_LATE,
+    FACTS_PIN_LAST_TRY,
     FACTS_CONCERNS
 };
 struct facts_concerns {

@@ -71,6 +71,7 @@
     X(CREDENTIAL_WEAK, "credential_weak", false)   \
     X(CREDENTIAL_CLASH, "credential_clash", false) \
     X(ISSUER_LATE, "issuer_late", false)           \
+    X(PIN_LAST_TRY, "pin_last_try", false)         \
     X(ROTATION_OVERDUE, "rotation_overdue", false) \
     X(GATEWAY, "gateway", false)                   \
     X(GATEWAY_USERS, "gateway_users", false)       \

@@ -243,6 +243,7 @@ JUDGED = [
     ("a credential that ends", "CredentialNeedsCare", finding("a", "credential_ends"),
      "A program's credential has the finding credential_ends"),
     ("a late refresh", "CredentialNeedsCare", finding("a", "issuer_late"), "A program's credential has the finding issuer_late"),
+    ("a last try", "CredentialNeedsCare", finding("a", "pin_last_try"), "A program's credential has the finding pin_last_try"),
     ("a replaced gateway", "GatewayLacksUsers", finding("a", "gateway_users"), "Users have lost a gateway that was revoked"),
     ("a late rotation", "RotationOverdue", finding("a", "rotation_overdue"), "A scheduled rotation of a key is overdue"),
     ("a node that catches up", "MemberCatchingUp",

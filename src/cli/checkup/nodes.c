@@ -244,6 +244,22 @@ static bool is_closed(const struct survey *survey, const char *name)
     return false;
 }
 
+static void judge_wrong_pins(struct checkup_report *report, const Quadhsm__Slot *slot,
+                             const char *role, uint32_t left, uint32_t tries)
+{
+    char advice[FINDING_TEXT_ROOM] = "correct the PIN in the application before it locks the role";
+
+    if (left == 1) {
+        (void)snprintf(advice, sizeof advice,
+                       "pkcs11-provider tries no PIN on the last try; correct the PIN, and have po "
+                       "run `quadhsm role unlock --partition %s --role %s`",
+                       slot->name, role);
+    }
+    checkup_report_add(report, "partition", FINDING_WARNING, advice,
+                       "%s: a wrong PIN of %s was given, and %u of %u tries are left%s", slot->name,
+                       role, left, tries, left == 1 ? ", so the PIN is on its last try" : "");
+}
+
 static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
                        const struct client_config *config, const struct survey *survey)
 {
@@ -285,10 +301,7 @@ static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
                            "%s: applications log in as %s, which is locked after wrong PINs",
                            slot->name, word);
     } else if (left < tries) {
-        checkup_report_add(report, "partition", FINDING_WARNING,
-                           "correct the PIN in the application before it locks the role",
-                           "%s: a wrong PIN of %s was given, and %u of %u tries are left",
-                           slot->name, word, left, tries);
+        judge_wrong_pins(report, slot, word, left, tries);
     } else {
         checkup_report_add(report, "partition", FINDING_OK, NULL,
                            "%s: applications log in with the PIN of %s", slot->name, word);
