@@ -384,6 +384,7 @@ const struct command key_commands[] = {
      "Purposes and folders have columns if any key has one. \"by rule\" marks a key that is fixed\n"
      "only while the partition has the rule fixed-keys. A limited user sees only the private\n"
      "objects on which it has a right.\n\n"
+     "Certificates add the columns ends and subject, and the fields ends_unix_s and subject.\n\n"
      "An auditor who has run `quadhsm login` gives --role auditor.",
      "quadhsm key list --partition payments", list_options, common_options, run_list},
     {"key", "show", "LABEL|ID", 1, 1, "Show a key.", NULL,

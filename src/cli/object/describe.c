@@ -1,9 +1,11 @@
 /* Describes keys for output. See describe.h. */
 #include "cli/object/describe.h"
 
+#include <openssl/x509.h>
 #include <stdio.h>
 #include <string.h>
 
+#include "base/clock.h"
 #include "base/cryptoki.h"
 #include "base/key_name.h"
 #include "base/number.h"
@@ -12,6 +14,8 @@
 #include "cli/object/attrlist.h"
 #include "cli/object/template.h"
 #include "client/api/parameter_set.h"
+#include "crypto/core/scoped.h"
+#include "crypto/pki/pki.h"
 
 static const char *class_name(uint64_t object_class)
 {
@@ -156,6 +160,32 @@ void keyinfo_name(struct bytes label, struct bytes id, char ret_label[KEYINFO_TE
     hex_of(id, ret_id, KEYINFO_TEXT_ROOM);
 }
 
+/* Programs can store any bytes as a certificate. */
+static void describe_certificate(struct bytes der, struct keyinfo *info)
+{
+    const unsigned char *next = der.base;
+    SCOPED_BY(X509_free) X509 *certificate = d2i_X509(NULL, &next, (long)der.size);
+    SCOPED_BY(BIO_free) BIO *bio = BIO_new(BIO_s_mem());
+    struct pki_life life;
+    char *text = NULL;
+
+    if (certificate == NULL || bio == NULL || pki_cert_life(der, &life) != QH_OK) {
+        return;
+    }
+    info->ends_unix_s = life.until_s;
+    if (X509_NAME_print_ex(bio, X509_get_subject_name(certificate), 0,
+                           XN_FLAG_ONELINE & ~ASN1_STRFLGS_ESC_MSB) > 0) {
+        size_t length = (size_t)BIO_get_mem_data(bio, &text);
+
+        output_safe(text, length, info->subject, sizeof info->subject);
+    }
+}
+
+bool keyinfo_has_expired(const struct keyinfo *info)
+{
+    return info->ends_unix_s != 0 && info->ends_unix_s < clock_unix_ms() / 1000u;
+}
+
 void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
 {
     uint64_t object_class = attribute_number(object, CKA_CLASS, CK_UNAVAILABLE_INFORMATION);
@@ -175,6 +205,8 @@ void keyinfo_of(const struct quadhsm_object *object, struct keyinfo *ret_info)
     if (object_class == CKO_SECRET_KEY) {
         hex_of(attribute_bytes(object, CKA_CHECK_VALUE), ret_info->check_value,
                sizeof(ret_info->check_value));
+    } else if (object_class == CKO_CERTIFICATE) {
+        describe_certificate(attribute_bytes(object, CKA_VALUE), ret_info);
     }
     ret_info->extractable = quadhsm_object_flag(object, CKA_EXTRACTABLE);
     ret_info->sensitive = quadhsm_object_flag(object, CKA_SENSITIVE);
@@ -200,7 +232,7 @@ void keyinfo_of_ruled(const struct quadhsm_object *object, bool fixes_all, struc
 
 json_t *keyinfo_json(const struct keyinfo *info)
 {
-    return json_pack(
+    json_t *json = json_pack(
         "{s:s, s:s, s:s, s:s, s:s, s:s, s:b, s:b, s:b, s:s*, s:o*, s:s*, s:s*, s:o*, s:s*}",
         "object", info->handle, "id", info->id, "label", info->label, "type", info->type, "size",
         info->size, "usage", info->usage, "extractable", (int)info->extractable, "sensitive",
@@ -210,6 +242,12 @@ json_t *keyinfo_json(const struct keyinfo *info)
         info->purpose != PURPOSE_NONE ? purpose_name(info->purpose) : NULL, "purpose_by_rule",
         info->by_rule ? json_true() : NULL, "folder",
         info->folder[0] != '\0' ? info->folder : NULL);
+
+    if (info->ends_unix_s != 0) {
+        (void)json_object_set_new(json, "subject", cli_json_text(info->subject));
+        (void)json_object_set_new(json, "ends_unix_s", json_integer((json_int_t)info->ends_unix_s));
+    }
+    return json;
 }
 
 /* ---- names, states and tags ---- */
@@ -315,6 +353,23 @@ static void add_lifecycle(const struct quadhsm_object *object, struct table *tab
     }
 }
 
+static void add_certificate(const struct keyinfo *info, struct table *table)
+{
+    const bool expired = keyinfo_has_expired(info);
+    char time[OUTPUT_TIME_ROOM];
+
+    if (info->ends_unix_s != 0) {
+        table_pair(table, "subject", STYLE_PLAIN, "%s",
+                   info->subject[0] != '\0' ? info->subject : "-");
+        table_pair(table, "ends", expired ? STYLE_BAD : STYLE_PLAIN, "%s UTC%s",
+                   output_time(info->ends_unix_s, TIME_SECOND, time), expired ? ", expired" : "");
+    }
+    if (info->id[0] != '\0') {
+        table_pair(table, "key", STYLE_PLAIN, "see `quadhsm key show %s%s%s`",
+                   KEYINFO_WITH_FOLDER(*info, id));
+    }
+}
+
 void keyinfo_print(const struct quadhsm_object *object, bool fixes_all, const struct output *output)
 {
     struct keyinfo info;
@@ -352,9 +407,8 @@ void keyinfo_print(const struct quadhsm_object *object, bool fixes_all, const st
     } else {
         table_pair(&table, "access", STYLE_PLAIN, "%s", info.is_private ? "private" : "public");
     }
-    if (attrlist_class_is(object, CKO_CERTIFICATE) && info.id[0] != '\0') {
-        table_pair(&table, "key", STYLE_PLAIN, "see `quadhsm key show %s%s%s`",
-                   KEYINFO_WITH_FOLDER(info, id));
+    if (attrlist_class_is(object, CKO_CERTIFICATE)) {
+        add_certificate(&info, &table);
     }
     if (info.origin != KEYINFO_NO_KEY) {
         table_pair(&table, "origin", STYLE_PLAIN, "%s", origins[info.origin].words);

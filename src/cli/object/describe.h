@@ -8,6 +8,7 @@
 #include "client/quadhsm.h"
 
 #define KEYINFO_TEXT_ROOM 160u
+#define KEYINFO_SUBJECT_ROOM 512u
 
 /* Where the value of a key comes from. Copies and restored keys keep it. */
 enum keyinfo_origin {
@@ -27,6 +28,9 @@ struct keyinfo {
     char usage[KEYINFO_TEXT_ROOM];               /* "sign,decrypt" */
     char check_value[8];            /* CKA_CHECK_VALUE of a secret key, in hex; or "" */
     char folder[KEYINFO_TEXT_ROOM]; /* or "" */
+    /* Of an X.509 certificate that can be read. Otherwise "" and 0. */
+    char subject[KEYINFO_SUBJECT_ROOM]; /* "O = Example, CN = www", made safe to print */
+    uint64_t ends_unix_s;
     enum purpose purpose;
     bool by_rule; /* Only the rule fixed-keys gives the key this purpose. */
     bool extractable, sensitive, is_private, exposed;
@@ -49,6 +53,8 @@ json_t *keyinfo_ruled_json(const struct quadhsm_object *object, bool fixes_all);
 /* Print the same for people, after an empty line. Prints nothing with --json. */
 void keyinfo_print(const struct quadhsm_object *object, bool fixes_all,
                    const struct output *output);
+/* Return true if @info describes a certificate whose end has passed. */
+bool keyinfo_has_expired(const struct keyinfo *info);
 /* Add the cells id, label, type, size and usage. */
 void keyinfo_add_cells(const struct keyinfo *info, struct table *table);
 /* Return a static warning if an import finds a key whose CKA_EXTRACTABLE is not @wanted. */

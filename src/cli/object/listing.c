@@ -21,10 +21,11 @@ enum half { HALF_NONE, HALF_PRIVATE, HALF_PUBLIC };
 
 /* The texts of a struct keyinfo, in the order in which they sort the rows. */
 static const size_t text_offsets[] = {
-    offsetof(struct keyinfo, label),  offsetof(struct keyinfo, id),
-    offsetof(struct keyinfo, folder), offsetof(struct keyinfo, size),
-    offsetof(struct keyinfo, type),   offsetof(struct keyinfo, handle),
-    offsetof(struct keyinfo, usage),  offsetof(struct keyinfo, check_value),
+    offsetof(struct keyinfo, label),   offsetof(struct keyinfo, id),
+    offsetof(struct keyinfo, folder),  offsetof(struct keyinfo, size),
+    offsetof(struct keyinfo, type),    offsetof(struct keyinfo, handle),
+    offsetof(struct keyinfo, usage),   offsetof(struct keyinfo, check_value),
+    offsetof(struct keyinfo, subject),
 };
 #define TEXTS (sizeof(text_offsets) / sizeof(text_offsets[0]))
 
@@ -37,6 +38,7 @@ struct listing_row {
     uint8_t state;   /* 0: it is no key */
     bool disabled, pending, outside_dates, is_head, is_hmac;
     uint32_t version; /* 0: it belongs to no name */
+    uint64_t ends_unix_s;
     uint8_t name_hash[NAME_HASH_SIZE];
     bool shown;   /* The row of its private half shows this public key. */
     char texts[]; /* Each text ends with a zero byte. */
@@ -114,6 +116,7 @@ static struct listing_row *pack(struct listing *listing, const struct quadhsm_ob
     keyinfo_of_ruled(object, listing->fixes_all, &info);
     listing->has_purposes = listing->has_purposes || info.purpose != PURPOSE_NONE;
     listing->has_folders = listing->has_folders || info.folder[0] != '\0';
+    listing->has_certificates = listing->has_certificates || info.ends_unix_s != 0;
     for (size_t i = 0; i < TEXTS; i++) {
         const char *text = (const char *)&info + text_offsets[i];
 
@@ -131,6 +134,7 @@ static struct listing_row *pack(struct listing *listing, const struct quadhsm_ob
         row->exposed = info.exposed;
         row->purpose = (uint8_t)info.purpose;
         row->by_rule = info.by_rule;
+        row->ends_unix_s = info.ends_unix_s;
         row->origin = (uint8_t)info.origin;
         pack_state(object, row);
         memcpy(row->texts, texts, size);
@@ -148,6 +152,7 @@ static void unpack(const struct listing_row *row, struct keyinfo *ret_info)
                                  .exposed = row->exposed,
                                  .purpose = (enum purpose)row->purpose,
                                  .by_rule = row->by_rule,
+                                 .ends_unix_s = row->ends_unix_s,
                                  .origin = (enum keyinfo_origin)row->origin};
     for (size_t i = 0; i < TEXTS; i++, text += strlen(text) + 1) {
         memcpy((char *)ret_info + text_offsets[i], text, strlen(text) + 1);
@@ -341,7 +346,7 @@ static void add_version(const struct listing *listing, const struct listing_row 
 
 /* ---- printing ---- */
 
-#define COLUMNS_MAX 9u
+#define COLUMNS_MAX 11u
 
 static void choose_heads(const struct listing *listing, const char *ret_heads[COLUMNS_MAX + 1])
 {
@@ -358,6 +363,8 @@ static void choose_heads(const struct listing *listing, const char *ret_heads[CO
         {"folder", listing->has_folders},
         {"state", listing->has_states},
         {"version", listing->has_states},
+        {"ends", listing->has_certificates},
+        {"subject", listing->has_certificates},
     };
     size_t count = 0;
 
@@ -380,6 +387,15 @@ static void add_bounds(const struct listing *listing, const struct keyinfo *info
     if (listing->has_folders) {
         table_cell(table, STYLE_PLAIN, "%s", info->folder[0] != '\0' ? info->folder : "-");
     }
+}
+
+static void add_certificate(const struct keyinfo *info, struct table *table)
+{
+    char day[OUTPUT_TIME_ROOM];
+
+    table_cell(table, keyinfo_has_expired(info) ? STYLE_BAD : STYLE_PLAIN, "%s",
+               info->ends_unix_s != 0 ? output_time(info->ends_unix_s, TIME_DAY, day) : "-");
+    table_cell(table, STYLE_PLAIN, "%s", info->subject[0] != '\0' ? info->subject : "-");
 }
 
 static void print_table(struct listing *listing, const struct output *output)
@@ -408,6 +424,9 @@ static void print_table(struct listing *listing, const struct output *output)
         if (listing->has_states) {
             add_state(listing->rows[i], name_of(listing, listing->rows[i]), &table);
             add_version(listing, listing->rows[i], name_of(listing, listing->rows[i]), &table);
+        }
+        if (listing->has_certificates) {
+            add_certificate(&info, &table);
         }
         printed++;
     }

@@ -17,7 +17,7 @@ struct listing {    /* all zero at first, except the first two fields */
     struct listing_name *names;
     size_t name_count;
     bool has_states; /* There is a name object, or a key that is not simply active. */
-    bool has_purposes, has_folders;
+    bool has_purposes, has_folders, has_certificates;
 };
 
 /* Remember the description of each object, which takes about 180 bytes. Errors: QH_ENOMEM. */
