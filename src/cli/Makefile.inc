@@ -271,6 +271,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/use/scheme.c src/cli/use/scheme.h \
 	src/cli/use/sign.c \
 	src/cli/use/subject.c src/cli/use/subject.h \
+	src/cli/use/uri.c \
 	src/cli/use/use.h \
 	src/cli/use/usekey.c src/cli/use/usekey.h
 

@@ -188,7 +188,7 @@ SIGN = ENCRYPT.replace("encrypt", "sign")
 READS: list[tuple[list[str], list[History], str]] = [
     (["key show {x} {co}"], OF_KEYS, ""),
     (["key versions {x} {co}", "key public {x} {co}", SIGN, "key request {x} --subject /CN=x --out {x}.{run} {co}",
-      "key export {x} --public --out {x}.{run} {co}"], of_uses("ec:P-256"), ""),
+      "key export {x} --public --out {x}.{run} {co}", "key uri {x} {co}"], of_uses("ec:P-256"), ""),
     (["key verify {x} --in secret --signature {x}.meanwhile {co}"], of_uses("ec:P-256", SIGN), ""),
     ([ENCRYPT], of_uses("aes:256"), ""),
     (["key decrypt {x} --in {x}.meanwhile --out {x}.{run} {co}"], of_uses("aes:256", ENCRYPT) + of_uses("rsa:2048", ENCRYPT), ""),

@@ -24,6 +24,7 @@ OPERATE = \
 	tests/operate/run-journal.sh \
 	tests/operate/run-kept-logins.sh \
 	tests/operate/run-key-certificate.sh \
+	tests/operate/run-key-uri.sh \
 	tests/operate/run-last-try.sh \
 	tests/operate/run-local-admin.sh \
 	tests/operate/run-logins.sh \

@@ -178,6 +178,6 @@ EXEMPT = {
         "client check", "client request", "key list", "key versions", "key show", "key deleted", "key export", "audit list", "audit export",
         "audit verify", "audit receipt", "audit key", "backup show", "backup verify", "backup contents", "backup drill",
         "deploy plan", "deploy status",
-        "key sign", "key verify", "key encrypt", "key decrypt", "key public", "key request", "random",
+        "key sign", "key verify", "key encrypt", "key decrypt", "key public", "key request", "key uri", "random",
         "support", "bench", "doctor", "status", "version"], READS),
 }

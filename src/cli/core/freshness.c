@@ -39,7 +39,7 @@ static const char *const use_commands[] = {
 static const char *const read_commands[] = {
     "audit", "approval list", "approval show", "backup show", "client list", "credential list",
     "issuer list", "key deleted", "key export", "key list", "key public", "key show",
-    "key trusted", "key versions",
+    "key trusted", "key uri", "key versions",
     "partition deleted", "partition list", "partition show", "user list",
     "cluster removed", "gateway revoked", "rights explain", "rights list", "rights who", NULL};
 /* clang-format on */

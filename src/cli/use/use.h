@@ -31,4 +31,8 @@ int use_run_decrypt(struct cli *cli);
 extern const struct option_spec use_request_options[];
 int use_run_request(struct cli *cli);
 
+/* uri.c */
+extern const struct option_spec use_uri_options[];
+int use_run_uri(struct cli *cli);
+
 #endif
