@@ -92,6 +92,7 @@ include tests/chaos/Makefile.inc
 include tests/wan/Makefile.inc
 include tests/package/Makefile.inc
 include tests/guides/Makefile.inc
+include tests/servers/Makefile.inc
 include tests/ports/Makefile.inc
 include tests/site/Makefile.inc
 endif

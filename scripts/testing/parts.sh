@@ -71,6 +71,8 @@ row debian13 long wait in_debian13 cluster,system,debian13 \
 row debian13 long wait in_debian13 cluster,system,debian13 '' \
     tests/interop/run-{conform,postquantum}.sh tests/integration/run-{debian,use}.sh
 row debian13 long alone in_debian13 cluster,system,debian13 '' tests/package/run-quickstart.sh
+row servers long wait in_gcc cluster,system \
+    'nginx, Apache, HAProxy, BIND and code signing with pkcs11-provider on Debian 13; needs root' 'tests/servers/*'
 
 row package long wait with_packages cluster,host,system,debian,deploy \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh|run-deploy-mixed.sh)'
@@ -227,7 +229,7 @@ piece_parts=(
     [2]='rounds fuzz sweep sweep-asan'
     [3]='torture year'
     [4]='ceph hostile hostile-tsan many transit tools'
-    [5]='debian13 distcheck'
+    [5]='debian13 servers distcheck'
     [6]='damage portable'
     [7]='interop windows'
     [8]='package monitoring missing scarce year'

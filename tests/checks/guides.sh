@@ -2,8 +2,9 @@
 # The check that a test runs each block of doc/guides/, unless the page marks it. tests/lib/guide.sh has the rules.
 #
 # A scenario answers for the sections that it names in a line with guide_open, if guide_close follows. guides_cluster of
-# tests/guides/lib.sh also opens a guide, and client_finish of tests/gateway/client.sh closes one. Only the scenarios show
-# whether the commands work. Each integration guide also needs a scenario that checks its keys, even if the page is marked.
+# tests/guides/lib.sh and servers_connect of tests/servers/lib.sh also open a guide, and client_finish of tests/gateway/client.sh
+# closes one. Only the scenarios show whether the commands work.
+# Each integration guide also needs a scenario that checks its keys, even if the page is marked.
 #
 # Reads top_srcdir. Prints each breach as FILE:LINE: what, then "N passed, N failed".
 set -u
@@ -19,6 +20,7 @@ claims() {
         FNR == 1 { claim = "" }
         $1 == "guide_open" { claim = $0; sub(/^ *guide_open +/, "", claim); sub(/ +# .*/, "", claim) }
         $1 == "guides_cluster" { claim = "doc/guides/applications.md" }
+        $1 == "servers_connect" { claim = "doc/guides/provider.md" }
         ($1 == "guide_close" || $1 == "client_finish") && claim ~ /^doc\/guides\// { print FILENAME, claim; claim = "" }
     ' {} +
 }

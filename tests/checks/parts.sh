@@ -10,7 +10,7 @@ top=$PWD
 . scripts/testing/builds.sh
 . scripts/testing/parts.sh
 # These need large downloads, another system, or more time than CI has.
-long_only='^tests/(ports|containers|kubernetes|gateway|guides|interop|languages|package|monitoring|search|torture|year|drill|site)/'
+long_only='^tests/(ports|containers|kubernetes|gateway|guides|interop|languages|package|monitoring|search|servers|torture|year|drill|site)/'
 long_only+='|/run-(debian|killed-.*|layout-.*|long-lists|outages)\.sh$|^tests/checks/(caches|runner|schedule|selftest)\.sh$'
 
 in_no_part() {

@@ -27,7 +27,7 @@ GUIDES_APPLICATIONS = \
 	tests/guides/run-strongswan.sh \
 	tests/guides/run-stunnel.sh \
 	tests/guides/run-wpa.sh
-EXTRA_DIST += tests/guides/TokenServer.java tests/guides/interop.sh tests/guides/tls.sh tests/guides/units.py
+EXTRA_DIST += tests/guides/TokenServer.java tests/guides/interop.sh tests/guides/program.sh tests/guides/tls.sh tests/guides/units.py
 
 # Operations, and the gateway.
 GUIDES_OPERATIONS = tests/guides/run-approvals.sh tests/guides/run-chaos.sh tests/guides/run-clouds.sh \

@@ -6,7 +6,7 @@
 . "$(dirname "$0")/tls.sh"
 need apache2 a2enmod
 guides_cluster web root
-guide_open doc/guides/tls-servers.md Apache
+guide_open doc/guides/tls-servers.md 'Apache with the engine'
 mapfile -t targets < <(targets_at 443 rsa12 ec12 rsa13 ec13)
 log=$work/error.log
 ln -sf "$log" /var/log/apache2/error.log

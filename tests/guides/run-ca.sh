@@ -1,10 +1,10 @@
 #!/bin/bash
-# The certificate authority of doc/guides/signing.md: openssl ca issues and revokes with its P-384 key "ca" and with an RSA
+# The certificate authority of doc/guides/signing-engine.md: openssl ca issues and revokes with its P-384 key "ca" and with an RSA
 # key, and openssl ocsp answers, while each node is killed once.
 # shellcheck source=tests/guides/interop.sh
 . "$(dirname "$0")/interop.sh"
 guides_cluster signing root
-guide_open doc/guides/signing.md 'A certificate authority'
+guide_open doc/guides/signing-engine.md 'A certificate authority'
 
 # Each authority has a folder with the label of its key. The guide's commands then use this key.
 enter() { # LABEL

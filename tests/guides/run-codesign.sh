@@ -1,46 +1,13 @@
 #!/bin/bash
-# The code signing of doc/guides/signing.md: osslsigncode, sbsign and openssl cms sign with its RSA key "code" and with a
+# The code signing of doc/guides/signing-engine.md: osslsigncode, sbsign and openssl cms sign with its RSA key "code" and with a
 # P-256 key, while each node is killed once.
 # shellcheck source=tests/guides/interop.sh
 . "$(dirname "$0")/interop.sh"
+# shellcheck source=tests/guides/program.sh
+. "$top_srcdir/tests/guides/program.sh"
 need osslsigncode sbsign sbverify
 guides_cluster signing root
-guide_open doc/guides/signing.md - 'Windows programs' 'Boot loaders and kernels' 'Other files and kernel modules'
-
-# COUNT bytes, little endian.
-number() { # COUNT VALUE
-    local byte
-
-    for ((byte = 0; byte < $1; byte++)); do
-        # shellcheck disable=SC2059 # the format is the byte
-        printf "\\x$(printf %02x $(($2 >> 8 * byte & 255)))"
-    done
-}
-
-numbers() { # COUNT VALUE...
-    local count=$1 value
-
-    shift
-    for value in "$@"; do
-        number "$count" "$value"
-    done
-}
-
-zeros() { # COUNT
-    head -c "$1" /dev/zero
-}
-
-# The smallest that firmware and Windows take for a program: a section of code that returns at once.
-# Subsystem 10 is EFI's.
-make_program() { # SUBSYSTEM
-    printf MZ && zeros 58 && number 4 64
-    printf 'PE\0\0' && numbers 2 0x8664 1 && zeros 12 && numbers 2 240 0x22e
-    number 2 0x20b && zeros 2 && numbers 4 512 0 0 0x1000 0x1000 && number 8 0x400000
-    numbers 4 0x1000 512 && numbers 2 6 0 0 0 6 0 && numbers 4 0 0x2000 512 0
-    numbers 2 "$1" 0x160 && numbers 8 0x10000 0x1000 0x10000 0x1000 && numbers 4 0 16 && zeros 128
-    printf '.text\0\0\0' && numbers 4 512 0x1000 512 512 && zeros 12 && number 4 0x60000020
-    zeros 144 && printf '\xc3' && zeros 511
-}
+guide_open doc/guides/signing-engine.md - 'Windows programs' 'Boot loaders and kernels' 'Other files and kernel modules'
 
 makes_key() { # LABEL TYPE
     settled guide_with 'key generate --type rsa' code "$1" rsa:3072 "$2" && guide_with 'key request' code "$1" &&

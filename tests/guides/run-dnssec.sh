@@ -7,7 +7,7 @@
 . "$top_srcdir/tests/interop/network.sh"
 need knotd knotc keymgr kdig kzonecheck named dnssec-verify dnssec-keygen
 guides_cluster dns knot
-guide_open doc/guides/dnssec.md
+guide_open doc/guides/dnssec.md - 'Use existing keys' 'BIND on Debian 12'
 near=192.0.2.10 far=192.0.2.53
 start_far
 turn=0

@@ -6,7 +6,7 @@
 need nginx
 guides_cluster web root
 run service_gets_engine nginx
-guide_open doc/guides/tls-servers.md - nginx
+guide_open doc/guides/tls-servers.md - 'nginx with the engine'
 mapfile -t targets < <(targets_at 443 rsa12 ec12 rsa13 ec13)
 
 starts() {

@@ -5,7 +5,7 @@
 . "$(dirname "$0")/tls.sh"
 need stunnel haproxy
 guides_cluster web root
-guide_open doc/guides/tls-servers.md stunnel HAProxy
+guide_open doc/guides/tls-servers.md stunnel 'With chroot' 'HAProxy behind stunnel'
 mapfile -t targets < <(targets_at 443 ec12 ec13; targets_at 444 rsa12 rsa13; targets_at 445 ec12 ec13; targets_at 446 rsa12 rsa13)
 
 # Prints the guide's configuration, and a second service with the RSA key at the next port.

@@ -104,8 +104,11 @@ class Unit:
 
     def start_notifying(self) -> int:
         with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as listener:
-            listener.bind(f"\0{self.name}")
-            process = self.spawn(self.last("ExecStart"), NOTIFY_SOCKET=f"@{self.name}")
+            path = pathlib.Path(f"/run/{self.name}.notify")  # BIND 9.20 reaches no abstract socket
+            path.unlink(missing_ok=True)
+            listener.bind(str(path))
+            path.chmod(0o666)
+            process = self.spawn(self.last("ExecStart"), NOTIFY_SOCKET=str(path))
             while not select.select([listener], [], [], 0.05)[0] or b"READY=1" not in listener.recv(4096):
                 if process.poll() is not None:
                     self.fail("the service ended before it was ready")
