@@ -114,7 +114,7 @@ run officer partition rules web --fixed-keys on --unique-labels on
 run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=authority -keyout ca.key -out ca.crt
 guide_open doc/guides/applications.md
 guide_text openssl_conf /usr/lib/x86_64-linux-gnu/pkcs11="$bin/.libs" >openssl.cnf
-guide_open doc/guides/tls-servers.md 'Rotate the key'
+guide_open doc/guides/tls-servers.md -
 run guide co 'key generate'
 run guide co 'key request site '
 run issue site.crt

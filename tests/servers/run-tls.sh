@@ -1,30 +1,35 @@
 #!/bin/bash
-# nginx, Apache and HAProxy as doc/guides/tls-servers.md sets them up, with RSA and P-256 keys. In a storm of handshakes both nodes
-# are killed in turn and the server reloads, and no handshake fails. Each server stops when its key is disabled or destroyed, and
-# also works as a limited user with fixed keys.
+# nginx, Apache and HAProxy as doc/guides/tls-servers.md sets them up, with RSA and P-256 keys. In a storm of handshakes a key is
+# rotated in two steps, both nodes are killed in turn and the server reloads, and no handshake fails. Each server stops when its key
+# is disabled or destroyed, and also works as a limited user with fixed keys.
 # shellcheck source=tests/servers/lib.sh
 . "$(dirname "$0")/lib.sh"
 servers_connect web root nginx haproxy
-guide_open doc/guides/tls-servers.md - "The key's file" nginx Apache HAProxy
+guide_open doc/guides/tls-servers.md - "The key's file" nginx Apache HAProxy 'Rotate the key'
 servers=(nginx apache2 haproxy)
 targets=("$host":443/{ec12,ec13,rsa12,rsa13})
+version=1 # of the key site
 
 # ---- keys
 
-trusts() { # LABEL
-    cp "$root/etc/ssl/$1.crt" "trusted-$1.crt" && cat trusted-*.crt >trusted.crt
+issue() {
+    openssl x509 -req -in site.csr -CA ca.crt -CAkey ca.key -days 2 -copy_extensions copy -out "$root/etc/ssl/site.crt"
+}
+
+makes_ec_key() {
+    follow 'key generate' && follow 'key request site ' && issue && follow 'key uri site '
 }
 
 # The guide allows a certificate of its own for a trial.
-makes_ec_key() {
-    follow 'key generate' && follow 'key request' && follow 'key uri' &&
-        follow_with 'key request' '--out site.csr' '--self-signed --out /etc/ssl/site.crt' && trusts site
+makes_rsa_key() {
+    follow_with 'key generate' site rsa ec:P-256 rsa:2048 && follow_with 'key uri site ' site rsa &&
+        follow_with 'key request site ' site rsa '--out rsa.csr' '--self-signed --out /etc/ssl/rsa.crt' \
+            www.example.org rsa.example.org && cat ca.crt "$root/etc/ssl/rsa.crt" >trusted.crt
 }
 
-makes_rsa_key() {
-    follow_with 'key generate' site rsa ec:P-256 rsa:2048 && follow_with 'key uri' site rsa &&
-        follow_with 'key request' site rsa '--out rsa.csr' '--self-signed --out /etc/ssl/rsa.crt' www.example.org rsa.example.org &&
-        trusts rsa
+installs_next_version() {
+    version=$((version + 1))
+    follow 'key request site:v2' "site:v2=site:v$version" && issue && follow 'key uri site:v2' "site:v2=site:v$version"
 }
 
 # ---- servers
@@ -68,6 +73,11 @@ reloads() { # SERVER
     inside systemctl reload "$1" && soon has_only_new_workers "$1" "$old" && shake_hands 40 "${targets[@]}"
 }
 
+serves_installed_certificate() {
+    openssl s_client -connect "$host:443" -sigalgs ecdsa_secp256r1_sha256 </dev/null >handshake &&
+        openssl x509 -in handshake | cmp - "$root/etc/ssl/site.crt"
+}
+
 refuses() { # TARGET
     for _ in {1..8}; do
         fails_with 1 alert shake_hands 1 "$1" || return
@@ -76,11 +86,22 @@ refuses() { # TARGET
 
 # ---- the scenario
 
+check_rotation() { # SERVER
+    check "the next version is made" follow --prepare
+    check "$1 reloads beside a pending version" reloads "$1"
+    check "that version gets its certificate and the key's file" installs_next_version
+    check "$1 reloads with them" reloads "$1"
+    check "it serves the new certificate" serves_installed_certificate
+    check "the version is promoted" follow --promote
+    check "handshakes go on" shake_hands 40 "${targets[@]}"
+}
+
 check_server() { # SERVER
     check "$1 starts with its keys in the cluster" starts "$1"
     [ "$failed" -eq 0 ] || finish
     check "RSA and P-256 serve TLS 1.2 and 1.3" shake_hands 40 "${targets[@]}"
     process_start storm "$bin/tests/interop/qh-handshakes" --ca "$work/trusted.crt" --threads 4 --pause 30 "${targets[@]}"
+    check_rotation "$1"
     check "both nodes are killed in turn" pair_roll
     check "with one node left handshakes go on" shake_hands 40 "${targets[@]}"
     check "with one node left $1 reloads" reloads "$1"
@@ -103,6 +124,7 @@ limits_the_server() {
         cp "$pins/cu" "$root/etc/quadhsm.pin" && printf '%s\n' 'user: www' 'pkcs11: {user: cu}' >>"$root/etc/quadhsm/client.yaml"
 }
 
+run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=authority -keyout ca.key -out ca.crt
 check "a P-256 key gets its certificate and its file" makes_ec_key
 check "so does an RSA key" makes_rsa_key
 check "the servers are configured" configures
