@@ -209,8 +209,11 @@ node_kill() { # NAME...
     local name
     local -a killed=()
 
+    # The nodes die together. A client takes one death after the other for the work of its call.
     for name in "$@"; do
-        [ -z "${process_pid[$name]:-}" ] || killed+=("$name")
+        [ -z "${process_pid[$name]:-}" ] || { killed+=("$name") && child_signal KILL "${process_pid[$name]}" "${process_parent[$name]}"; }
+    done
+    for name in "$@"; do
         process_stop "$name" KILL
     done
     for name in "${killed[@]}"; do
