@@ -22,12 +22,20 @@ holds() { # KEY URI
 }
 
 run key generate --type ec:P-256 --label site --id 41ff
-check "the URI names the key by its id" holds site 'pkcs11:token=apps;id=%41%FF;type=private'
-check "JSON has the URI" prints '"uri": "pkcs11:token=apps;id=%41%FF;type=private"' key uri site --json
+check "the URI names the key by its id and label" holds site 'pkcs11:token=apps;id=%41%FF;object=site;type=private'
+check "JSON has the URI" prints '"uri": "pkcs11:token=apps;id=%41%FF;object=site;type=private"' key uri site --json
 run key generate --type ec:P-256 --label 'a b;c%' --id 41ff
-check "an id of two keys gets the label too" holds 'a b;c%' 'pkcs11:token=apps;id=%41%FF;object=a%20b%3Bc%25;type=private'
+check "a label is escaped" holds 'a b;c%' 'pkcs11:token=apps;id=%41%FF;object=a%20b%3Bc%25;type=private'
 run key generate --type ec:P-256 --label long --id "$(printf '5a%.0s' {1..64})"
-check "a long URI is encoded" holds long "pkcs11:token=apps;id=$(printf '%%5A%.0s' {1..64});type=private"
+check "a long URI is encoded" holds long "pkcs11:token=apps;id=$(printf '%%5A%.0s' {1..64});object=long;type=private"
+for form in PEM DER; do
+    run openssl genpkey -algorithm ed25519 -outform "$form" -out real.key
+    run cp real.key copy.key
+    check_refused "a real key in $form is not replaced" 1 'move it away first' key uri long --out real.key
+    check "it is as it was" cmp real.key copy.key
+done
+: >empty.key
+check "an empty file is replaced" key uri long --out empty.key
 
 twin=$(key generate --type ec:P-256 --label site --id 41ff --json | sed -n 's/.*"object": "\(.*\)".*/\1/p' | tail -n 1)
 check_refused "a key with a twin has no URI" 1 'would not find only this key' key uri "$twin" --out twin.pem

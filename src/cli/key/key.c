@@ -405,7 +405,8 @@ const struct command key_commands[] = {
      use_run_public},
     {"key", "uri", "LABEL|ID", 1, 1, "Write a key's URI as a PEM file for pkcs11-provider.",
      "Programs with that provider read the file like a private key. It holds no secret. The URI\n"
-     "names the key by its id, so it stays with its version when the key is rotated.",
+     "names the key by its id and label, and stays with its version when the key is rotated.\n"
+     "--out replaces only an older file of this kind.",
      "quadhsm key uri site --out /etc/ssl/site.key", use_uri_options, common_options, use_run_uri},
     {"key", "sign", "LABEL|ID", 1, 1, "Sign a file or a pipe.",
      "The key chooses the mechanism, within its CKA_ALLOWED_MECHANISMS and the partition's rules.\n"

@@ -1,8 +1,10 @@
 /* `quadhsm key uri`: the PEM file from which pkcs11-provider takes the URI of a key (RFC 7512). */
 #include <openssl/asn1.h>
+#include <sodium.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
+#include "base/os/file.h"
 #include "base/text.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
@@ -14,6 +16,7 @@
 
 #define URI_ROOM 2048u
 #define DER_ROOM (URI_ROOM + 64u)
+#define PEM_ROOM ((uint64_t)2 * DER_ROOM)
 
 const struct option_spec use_uri_options[] = {USE_OPT_OUT("the URI"), OPT_END};
 
@@ -35,33 +38,24 @@ static void add_attribute(struct text *uri, const char *name, struct bytes value
     text_add(uri, ";");
 }
 
-/* Add the attribute @type of the key to @query and to @uri, unless it is empty. *ret_unique says
- * whether @query then finds no other private key. */
-static int narrow(const struct usekey *key, uint64_t type, struct attrlist *query, struct text *uri,
-                  bool *ret_unique)
+static void add_term(const struct usekey *key, uint64_t type, struct attrlist *query,
+                     struct text *uri)
 {
     struct bytes value = attribute_bytes(key->hidden, type);
-    OBJECTS_SCOPED struct objects found = {0};
-    int status;
 
-    if (value.size == 0) {
-        return EXIT_DONE;
+    if (value.size > 0) {
+        attrlist_add_bytes(query, type, value);
+        add_attribute(uri, type == CKA_ID ? "id" : "object", value, type != CKA_ID);
     }
-    attrlist_add_bytes(query, type, value);
-    add_attribute(uri, type == CKA_ID ? "id" : "object", value, type != CKA_ID);
-    status = keyfind_query(key->cli, key->token, query, key->name, &found);
-    *ret_unique =
-        found.count == 1 && memcmp(found.list[0]->id, key->hidden->id, QUADHSM_OBJECT_ID_SIZE) == 0;
-    return status;
 }
 
-/* The id comes first, because a rotation moves the label to a key that the certificate does not
- * fit. */
+/* A rotation moves the label to a key that the certificate does not fit, and a later key may get
+ * the same id. So the URI has both. Nodes find a version by its id and a former label. */
 static int write_uri(const struct usekey *key, char ret_uri[URI_ROOM])
 {
     struct text uri = text_begin(ret_uri, URI_ROOM, "");
     struct attrlist query = {.count = 0};
-    bool unique = false;
+    OBJECTS_SCOPED struct objects found = {0};
     int status;
 
     if (key->hidden == NULL || !attrlist_class_is(key->hidden, CKO_PRIVATE_KEY)) {
@@ -70,12 +64,13 @@ static int write_uri(const struct usekey *key, char ret_uri[URI_ROOM])
     attrlist_add_number(&query, CKA_CLASS, CKO_PRIVATE_KEY);
     text_add(&uri, "pkcs11:");
     add_attribute(&uri, "token", text_bytes(options_text(&key->cli->options, "partition")), true);
-    status = narrow(key, CKA_ID, &query, &uri, &unique);
-    if (status == EXIT_DONE && !unique) {
-        status = narrow(key, CKA_LABEL, &query, &uri, &unique);
-    }
+    add_term(key, CKA_ID, &query, &uri);
+    add_term(key, CKA_LABEL, &query, &uri);
     text_add(&uri, "type=private");
-    if (status == EXIT_DONE && !unique) {
+    status = keyfind_query(key->cli, key->token, &query, key->name, &found);
+    if (status == EXIT_DONE &&
+        (query.count == 1 || found.count != 1 ||
+         memcmp(found.list[0]->id, key->hidden->id, QUADHSM_OBJECT_ID_SIZE) != 0)) {
         status = usekey_fail(key, QH_EINVAL,
                              "a URI with its id and label would not find only this key; make a key "
                              "with an id of its own");
@@ -107,6 +102,26 @@ static struct bytes encode(const char *uri, unsigned char der[DER_ROOM])
     return (struct bytes){der, (size_t)(next - der)};
 }
 
+/* The file goes where a server's private key has been, and that may be the key's only copy. */
+static int check_replaceable(struct cli *cli, const struct data_out *out)
+{
+    static const char begin[] = "-----BEGIN " PEM_LABEL "-----";
+    SCOPED(buffer_free) struct buffer old = {0};
+    enum qh_err err = out->target != NULL ? file_read(out->target, PEM_ROOM, &old) : QH_ENOTFOUND;
+    bool is_replaceable = err == QH_ENOTFOUND;
+
+    if (err == QH_OK && old.size > 0) {
+        is_replaceable = old.size > strlen(begin) && memcmp(old.base, begin, strlen(begin)) == 0;
+        sodium_memzero(old.base, old.size);
+    }
+    if (is_replaceable || (err == QH_OK && old.size == 0)) {
+        return EXIT_DONE;
+    }
+    return output_fail(&cli->output, QH_EEXIST,
+                       "the file has no URI, and may hold a private key; move it away first",
+                       "writing %s", out->path);
+}
+
 int use_run_uri(struct cli *cli)
 {
     SCOPED(usekey_close) struct usekey key = {.cli = NULL};
@@ -115,6 +130,9 @@ int use_run_uri(struct cli *cli)
     char uri[URI_ROOM] = "";
     int status = data_out_open(cli, NULL, DATA_TEXT, &out);
 
+    if (status == EXIT_DONE) {
+        status = check_replaceable(cli, &out);
+    }
     if (status == EXIT_DONE) {
         status = usekey_open(cli, 0, &key);
     }
