@@ -22,7 +22,7 @@ makes_authority() {
 
 revokes() {
     openssl req -new -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=www -keyout www.key -out www.csr &&
-        follow www.csr && openssl verify -CAfile ca.crt www.crt && follow -revoke && follow -gencrl &&
+        follow www.csr && openssl verify -x509_strict -CAfile ca.crt www.crt && follow -revoke && follow -gencrl &&
         fails_with 2 'certificate revoked' openssl verify -crl_check -CRLfile ca.crl -CAfile ca.crt www.crt
 }
 
