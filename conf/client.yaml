@@ -68,3 +68,4 @@ pkcs11:
   # slots:
   #   - partition: apps
   #     slot: 0
+  #     removable: true    # false: the token is present even before a node has answered, as pkcs11-provider needs it

@@ -87,12 +87,24 @@ static void check_slot(const struct config_value *value)
     }
 }
 
+const struct client_config_slot *
+client_config_slot_numbered(const struct client_config_slots *slots, unsigned long number)
+{
+    for (unsigned i = 0; i < slots->count; i++) {
+        if (slots->list[i].number == number) {
+            return &slots->list[i];
+        }
+    }
+    return NULL;
+}
+
 #define FIELD(member) CONFIG_FIELD(struct client_config, member)
 #define SLOT(member) CONFIG_FIELD(struct client_config_slot, member)
 
 static const struct config_key slot_keys[] = {
     {"partition", value_label, SLOT(partition), .required = true, .example = "apps"},
     {"slot", value_slot, SLOT(number), .required = true, .example = "0"},
+    {"removable", value_bool, SLOT(removable), .preset = "true"},
     {0},
 };
 

@@ -25,8 +25,13 @@ struct client_config_slots {
     struct client_config_slot {
         char partition[PARTITION_NAME_LENGTH_MAX + 1];
         unsigned long number; /* a CK_SLOT_ID */
+        bool removable;       /* The slot is empty until a node has answered. */
     } list[CLIENT_CONFIG_SLOTS_MAX];
 };
+
+/* Returns NULL if no entry has this number. */
+const struct client_config_slot *
+client_config_slot_numbered(const struct client_config_slots *slots, unsigned long number);
 
 struct client_config {
     char *path;

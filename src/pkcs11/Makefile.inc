@@ -36,6 +36,7 @@ libqh_pkcs11_la_SOURCES = \
 	src/pkcs11/repair.h \
 	src/pkcs11/session.c \
 	src/pkcs11/sign.c \
+	src/pkcs11/offline.c src/pkcs11/offline.h \
 	src/pkcs11/slot.c src/pkcs11/slot.h \
 	src/pkcs11/table/digest_state.c src/pkcs11/table/digest_state.h \
 	src/pkcs11/table/handle.c src/pkcs11/table/handle.h \

@@ -334,7 +334,7 @@ static void release_everything(void)
     handle_table_init(&module.sessions, MODULE_SESSIONS_MAX);
     objects_init(&module.objects);
     module.slots.read_at_ms = module.slots.failed_at_ms = 0;
-    module.slots.sized_empty = false;
+    module.slots.sized_offline = false;
     module_lock();
     search_cache_clear();
     digest_state_clear();

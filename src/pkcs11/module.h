@@ -62,7 +62,7 @@ struct slot_table {
     size_t count;
     uint64_t read_at_ms;   /* 0: never */
     uint64_t failed_at_ms; /* of the last brief read that had its full time; 0: none has failed */
-    bool sized_empty;      /* the last C_GetSlotList was a size query that counted empty slots */
+    bool sized_offline;    /* the last C_GetSlotList was a size query that offline.h answered */
 };
 
 enum module_operation {

@@ -14,6 +14,7 @@
 #include "client/core/call_options.h"
 #include "client/core/reason.h"
 #include "pkcs11/client/cluster.h"
+#include "pkcs11/offline.h"
 #include "pkcs11/template.h"
 
 #define LIST_FRESH_MS 1000u  /* how long the list of partitions is cached */
@@ -22,12 +23,8 @@
 #define BRIEF_MS 1800u       /* keeps a call below 2 s, and covers a first call 400 ms away */
 #define BRIEF_AGAIN_MS 250u  /* for the further calls of a program that has just waited in vain */
 
-/* Programs keep their slots' numbers across C_Finalize, so this lasts as long as the process. The
- * module's lock protects it. */
-static struct {
-    bool listed;
-    uint8_t partition[QUADHSM_PARTITION_ID_SIZE]; /* of SLOT_SPARE_ID */
-} empty;
+/* The partition that has OFFLINE_SPARE_ID, also after C_Finalize. The module's lock protects it. */
+static uint8_t spare_partition[QUADHSM_PARTITION_ID_SIZE];
 
 /* ---- the list ---- */
 
@@ -43,33 +40,45 @@ static struct slot *find_partition(const uint8_t *partition_id)
     return NULL;
 }
 
+static CK_SLOT_ID preferred_id(const struct quadhsm_partition *partition)
+{
+    return (CK_SLOT_ID)number_get_big(partition->id + QUADHSM_PARTITION_ID_SIZE - 4, 4) & ID_MASK;
+}
+
+/* The partition with the spare number still answers to its usual one. */
 static struct slot *find_id(CK_SLOT_ID id)
 {
+    struct slot *spare = NULL;
+
     for (size_t i = 0; i < module_slots()->count; i++) {
-        if (module_slots()->list[i]->id == id) {
-            return module_slots()->list[i];
+        struct slot *slot = module_slots()->list[i];
+
+        if (slot->id == id) {
+            return slot;
         }
+        spare = slot->id == OFFLINE_SPARE_ID && preferred_id(&slot->partition) == id ? slot : spare;
     }
-    return NULL;
+    return spare;
 }
 
 static bool is_configured(CK_SLOT_ID id)
 {
-    const struct client_config_slots *configured = &cluster_current()->slots;
-
-    for (unsigned i = 0; i < configured->count; i++) {
-        if (configured->list[i].number == id) {
-            return true;
-        }
-    }
-    return false;
+    return client_config_slot_numbered(&cluster_current()->slots, id) != NULL;
 }
 
-/* Has C_GetSlotList returned @id as an empty slot? The caller holds the lock. */
-static bool was_empty(CK_SLOT_ID id)
+/* The first partition gets the spare number, unless another one has had it and still exists. */
+static void choose_spare(const struct token_partition *list, size_t count)
 {
-    return empty.listed &&
-           (cluster_current()->slots.count > 0 ? is_configured(id) : id == SLOT_SPARE_ID);
+    bool has_holder = false;
+
+    module_lock();
+    for (size_t i = 0; i < count; i++) {
+        has_holder |= memcmp(list[i].public.id, spare_partition, sizeof spare_partition) == 0;
+    }
+    if (count > 0 && !has_holder) {
+        memcpy(spare_partition, list[0].public.id, sizeof spare_partition);
+    }
+    module_unlock();
 }
 
 /* A deleted or renamed partition keeps its configured number until C_Finalize, because sessions and
@@ -77,9 +86,13 @@ static bool was_empty(CK_SLOT_ID id)
 static CK_SLOT_ID choose_id(const struct quadhsm_partition *partition)
 {
     const struct client_config_slots *configured = &cluster_current()->slots;
-    CK_SLOT_ID id =
-        (CK_SLOT_ID)number_get_big(partition->id + QUADHSM_PARTITION_ID_SIZE - 4, 4) & ID_MASK;
+    CK_SLOT_ID id = preferred_id(partition);
 
+    if (offline_was_empty(OFFLINE_SPARE_ID) && !is_configured(OFFLINE_SPARE_ID) &&
+        find_id(OFFLINE_SPARE_ID) == NULL &&
+        memcmp(partition->id, spare_partition, sizeof spare_partition) == 0) {
+        return OFFLINE_SPARE_ID;
+    }
     for (unsigned i = 0; i < configured->count; i++) {
         if (strcmp(configured->list[i].partition, partition->name) == 0 &&
             find_id(configured->list[i].number) == NULL) {
@@ -146,8 +159,8 @@ static CKR_RESULT make_slot(const struct token_partition *listed)
  * in their place. The caller holds the lock. */
 static void note_events(void)
 {
-    bool follows =
-        module_slots()->read_at_ms != 0 || (empty.listed && module_slots()->failed_at_ms != 0);
+    bool follows = module_slots()->read_at_ms != 0 ||
+                   (offline_has_listed_empty() && module_slots()->failed_at_ms != 0);
 
     for (size_t i = 0; i < module_slots()->count; i++) {
         struct slot *slot = module_slots()->list[i];
@@ -193,9 +206,7 @@ static void place_slots(const struct token_partition *list, size_t count)
     }
     note_events();
     qsort(module_slots()->list, module_slots()->count, sizeof(struct slot *), compare_slots);
-    if (count > 0 && find_partition(empty.partition) == NULL) {
-        memcpy(empty.partition, list[0].public.id, sizeof empty.partition);
-    }
+    offline_remember();
     module_slots()->read_at_ms = clock_monotonic_ms();
     module_slots()->failed_at_ms = 0;
     module_unlock();
@@ -211,6 +222,7 @@ static CKR_RESULT read_list(void)
     if (error != QUADHSM_OK) {
         return ckr_from_error(error, ABOUT_TOKEN);
     }
+    choose_spare(list, count);
     for (size_t i = 0; i < count && rv == CKR_OK; i++) {
         bool known;
 
@@ -304,11 +316,18 @@ bool slot_has_rule_fips(const struct slot *slot)
     return fips;
 }
 
+/* Has a list been read? A child has its parent's slots. The caller holds the lock. */
+static bool has_list(void)
+{
+    return module_slots()->read_at_ms != 0 || module_slots()->count > 0;
+}
+
 /* What the last list says about a slot's number. */
 struct finding {
     struct slot *slot; /* or NULL */
     bool present;
     bool was_empty;
+    struct slot *offline; /* describes the token if there is no list, or is NULL */
 };
 
 static struct finding look_up(CK_SLOT_ID id)
@@ -317,10 +336,8 @@ static struct finding look_up(CK_SLOT_ID id)
 
     module_lock();
     found.slot = find_id(id);
-    found.was_empty = was_empty(id);
-    if (found.slot == NULL && found.was_empty && !is_configured(id)) {
-        found.slot = find_partition(empty.partition);
-    }
+    found.was_empty = offline_was_empty(id);
+    found.offline = has_list() ? NULL : offline_token(id);
     found.present = found.slot != NULL && found.slot->position != SIZE_MAX;
     module_unlock();
     return found;
@@ -371,7 +388,7 @@ static CKR_RESULT find_briefly(CK_SLOT_ID id, bool refresh, struct slot **ret_sl
 {
     struct finding found = look_up(id);
 
-    if (found.slot == NULL && !found.was_empty) {
+    if (found.slot == NULL && !found.was_empty && found.offline == NULL) {
         return slot_find(id, ret_slot);
     }
     if ((refresh || !found.present) && !list_is_fresh()) {
@@ -382,6 +399,10 @@ static CKR_RESULT find_briefly(CK_SLOT_ID id, bool refresh, struct slot **ret_sl
         }
         found = look_up(id);
     }
+    if (found.offline != NULL) {
+        *ret_slot = found.offline;
+        return CKR_OK;
+    }
     return judge(id, found, ret_slot);
 }
 
@@ -390,34 +411,14 @@ CKR_RESULT slot_find_briefly(CK_SLOT_ID id, struct slot **ret_slot)
     return find_briefly(id, false, ret_slot);
 }
 
-/* Has a list been read? A child has its parent's slots. The caller holds the lock. */
-static bool has_list(void)
-{
-    return module_slots()->read_at_ms != 0 || module_slots()->count > 0;
-}
-
-static int compare_ids(const void *left, const void *right)
-{
-    const CK_SLOT_ID *a = left;
-    const CK_SLOT_ID *b = right;
-
-    return *a < *b ? -1 : *a > *b;
-}
-
 /* The caller holds the lock. */
-static CKR_RESULT copy_empty_slots(CK_SLOT_ID *list, CK_ULONG *count)
+static CKR_RESULT copy_offline_slots(CK_SLOT_ID *list, CK_ULONG *count)
 {
-    const struct client_config_slots *configured = &cluster_current()->slots;
-    CK_SLOT_ID ids[CLIENT_CONFIG_SLOTS_MAX] = {SLOT_SPARE_ID};
+    CK_SLOT_ID ids[OFFLINE_SLOTS_MAX];
     CK_ULONG room = template_get_ulong(count);
-    unsigned id_count = configured->count > 0 ? configured->count : 1;
+    unsigned id_count = offline_list(ids);
 
-    for (unsigned i = 0; i < configured->count; i++) {
-        ids[i] = configured->list[i].number;
-    }
-    qsort(ids, id_count, sizeof ids[0], compare_ids);
-    empty.listed = true;
-    module_slots()->sized_empty = list == NULL;
+    module_slots()->sized_offline = list == NULL;
     template_set_ulong(count, id_count);
     if (list != NULL && room < id_count) {
         return CKR_BUFFER_TOO_SMALL;
@@ -463,8 +464,8 @@ CK_RV impl_C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_P
         return CKR_ARGUMENTS_BAD;
     }
     module_lock();
-    sized = module_slots()->read_at_ms != 0 || (module_slots()->sized_empty && !token_present);
-    module_slots()->sized_empty = false;
+    sized = module_slots()->read_at_ms != 0 || (module_slots()->sized_offline && !token_present);
+    module_slots()->sized_offline = false;
     module_unlock();
     if (list == NULL || !sized) {
         rv = token_present ? read_list() : read_list_briefly();
@@ -473,7 +474,7 @@ CK_RV impl_C_GetSlotList(CK_BBOOL token_present, CK_SLOT_ID_PTR list, CK_ULONG_P
     if (has_list()) {
         rv = copy_list(list, count);
     } else if (rv == CKR_OK) {
-        rv = copy_empty_slots(list, count);
+        rv = copy_offline_slots(list, count);
     }
     module_unlock();
     return rv;
@@ -560,7 +561,7 @@ static struct quadhsm_partition as_user_sees(const struct slot *slot)
         partition.co_tries_left = partition.cu_tries_left;
     }
     /* The counts are those of the shared PIN, which a configured user does not use. */
-    if (token_configured_user(slot->token) != NULL) {
+    if (slot->token != NULL && token_configured_user(slot->token) != NULL) {
         partition.co_tries_left = partition.co_tries;
     }
     return partition;

@@ -1,19 +1,14 @@
 /* Slots. There is one for each partition that this client may use. Its number is derived from the
- * partition's id, so it is the same in every process and never changes.
+ * partition's id, so it never changes.
  *
  * p11-kit's proxy, libp11 and NSS list the slots of all modules with C_GetSlotList(CK_FALSE), and
  * give up at the first error. That call and the descriptions of its slots therefore wait only
- * briefly, and then use the last list of partitions. If there is none, the call returns *empty
- * slots*: those that client.yaml numbers, or else SLOT_SPARE_ID. A program may keep such a number,
- * and finds a token behind it when a node has answered. */
+ * briefly, and then use the last list of partitions. If there is none, they use offline.h. A
+ * program may keep such a number, and finds a token behind it when a node has answered. */
 #ifndef QH_PKCS11_SLOT_H
 #define QH_PKCS11_SLOT_H
 
 #include "pkcs11/module.h"
-
-/* Once it has been listed, this is a second number of the first partition. Later lists have only
- * that partition's own number. */
-#define SLOT_SPARE_ID 0x7fffffffu
 
 /* Find a slot. This asks the cluster if the number is not known yet. Only during a call. *ret_slot
  * stays valid until C_Finalize.
@@ -21,8 +16,8 @@
  *   CKR_DEVICE_REMOVED (no node answers). */
 CKR_RESULT slot_find(CK_SLOT_ID id, struct slot **ret_slot);
 
-/* The same for a call that opens nothing. An empty slot gives CKR_TOKEN_NOT_PRESENT after a brief
- * wait. */
+/* The same for a call that opens nothing. After a brief wait, an empty slot gives
+ * CKR_TOKEN_NOT_PRESENT, and *ret_slot may be that of offline_token(). */
 CKR_RESULT slot_find_briefly(CK_SLOT_ID id, struct slot **ret_slot);
 
 /* The list of partitions may be outdated. It is read again when it is needed. */

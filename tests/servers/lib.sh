@@ -96,6 +96,7 @@ servers_connect() { # PARTITION USER [UNIT...]
     # A busy machine starts nodes slowly.
     echo 'timeout_ms: 30000' >>"$root/etc/quadhsm/client.yaml"
     guide_open doc/guides/provider.md
+    guide_text removable "web=$partition" >>"$root/etc/quadhsm/client.yaml"
     guide_text openssl_conf "/usr/lib/x86_64-linux-gnu=$libraries" >"$root/etc/quadhsm/openssl.cnf"
     for unit in "${@:3}"; do
         guide_text '[Service]' | inside systemctl edit "$unit"

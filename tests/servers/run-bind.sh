@@ -1,6 +1,6 @@
 #!/bin/bash
 # BIND as doc/guides/dnssec.md sets it up: it makes ECDSA and RSA keys in the cluster and signs their zones, also while each node
-# is killed once, and after a restart.
+# is killed once, and after a restart, also one during an outage.
 # shellcheck source=tests/servers/lib.sh
 . "$(dirname "$0")/lib.sh"
 servers_connect dns bind named
@@ -24,6 +24,7 @@ configures() {
         guide_text key-store example.org=rsa.test 'policy "cluster"=policy "rsa"' 'ecdsap256sha256=rsasha256 2048' |
             sed -n '/^dnssec-policy/,$p'
     } >>"$root/etc/bind/named.conf.local"
+    guide_text early >>"$root/etc/quadhsm/openssl.cnf"
     for zone in "${zones[@]}"; do
         write_zone "$zone" 1
     done
@@ -41,6 +42,10 @@ signs_change() { # SERIAL
     for zone in "${zones[@]}"; do
         write_zone "$zone" "$1" && inside rndc reload "$zone" && soon is_signed "$zone" "$1" || return
     done
+}
+
+signs_again() { # SERIAL
+    write_zone example.org "$1" && inside rndc reload example.org && inside rndc loadkeys example.org && is_signed example.org "$1"
 }
 
 has_keys_in_cluster() {
@@ -62,6 +67,13 @@ node_kill beta
 check "and without the second" signs_change 3
 check "named restarts with one node" inside systemctl restart named
 check "and signs with the same keys" signs_change 4
+run inside systemctl stop named
+node_kill alpha
+run sed -i 's/^timeout_ms:.*/timeout_ms: 4000/' "$root/etc/quadhsm/client.yaml"
+check "named starts while no node runs" inside systemctl start named
+check "it finds no key" soon grep -aq 'crypto failure' named.log
+run pair_restart
+check "it signs when the cluster is back" soon signs_again 5
 run inside systemctl stop named
 guide_close
 finish

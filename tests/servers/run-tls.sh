@@ -42,6 +42,7 @@ with_rsa() {
 configures() {
     rm "$root"/etc/{nginx/sites-enabled/default,apache2/sites-enabled/000-default.conf} &&
         sed -i 's/^worker_processes .*/worker_processes 2;/' "$root/etc/nginx/nginx.conf" &&
+        sed -i "1i $(guide_text 'env OPENSSL_CONF')" "$root/etc/nginx/nginx.conf" &&
         guide_text 'listen 443' | with_rsa >"$root/etc/nginx/conf.d/site.conf" &&
         follow a2enmod && follow envvars && echo 'ServerName localhost' >"$root/etc/apache2/conf-enabled/test.conf" &&
         guide_text VirtualHost | with_rsa >"$root/etc/apache2/sites-enabled/site.conf" && mkdir -p "$root/run/haproxy" &&
@@ -71,6 +72,14 @@ reloads() { # SERVER
 
     old=$(workers "$1")
     inside systemctl reload "$1" && soon has_only_new_workers "$1" "$old" && shake_hands 40 "${targets[@]}"
+}
+
+# The old master ends once the new one has written its id.
+upgrades_nginx() {
+    local old
+
+    old=$(inside systemctl pid nginx) && kill -USR2 "$old" && soon test -s "$root/run/nginx.pid" -a -s "$root/run/nginx.pid.oldbin" &&
+        kill -QUIT "$old" && soon test ! -e "$root/run/nginx.pid.oldbin" && shake_hands 40 "${targets[@]}"
 }
 
 serves_installed_certificate() {
@@ -121,7 +130,7 @@ limits_the_server() {
     patiently partition rules web --role po --fixed-keys on --pin-file "$pins/po" &&
         settled patiently user add www --partition web --role cu --allow 'sign:*' --pin-file "$pins/po" \
             --new-password-file "$pins/cu" &&
-        cp "$pins/cu" "$root/etc/quadhsm.pin" && printf '%s\n' 'user: www' 'pkcs11: {user: cu}' >>"$root/etc/quadhsm/client.yaml"
+        cp "$pins/cu" "$root/etc/quadhsm.pin" && printf '%s\n' '  user: cu' 'user: www' >>"$root/etc/quadhsm/client.yaml"
 }
 
 run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=authority -keyout ca.key -out ca.crt
@@ -138,5 +147,7 @@ for server in "${servers[@]}"; do
     check "it serves, also after a reload" reloads "$server"
     run inside systemctl stop "$server"
 done
+run starts nginx
+check "nginx starts a new binary with its keys" upgrades_nginx
 guide_close
 finish

@@ -1,6 +1,6 @@
 /* Tests the module's slots while no node answers. */
 #include "client/core/notice.h"
-#include "pkcs11/slot.h"
+#include "pkcs11/offline.h"
 #include "tests/unit/fixture/pkcs11_fixture.h"
 #include "tests/unit/fixture/syslog_fixture.h"
 
@@ -52,12 +52,12 @@ START_TEST(a_program_that_starts_in_an_outage_gets_an_empty_slot)
     CK_ULONG count = 0;
 
     start_in_outage("false", errors[_i]);
-    ck_assert_uint_eq(only_slot(), SLOT_SPARE_ID);
-    ck_assert_uint_eq(flags_of(SLOT_SPARE_ID), CKF_REMOVABLE_DEVICE);
-    GIVES(CKR_TOKEN_NOT_PRESENT, C_GetTokenInfo(SLOT_SPARE_ID, &info));
-    GIVES(CKR_TOKEN_NOT_PRESENT, C_CloseAllSessions(SLOT_SPARE_ID));
+    ck_assert_uint_eq(only_slot(), OFFLINE_SPARE_ID);
+    ck_assert_uint_eq(flags_of(OFFLINE_SPARE_ID), CKF_REMOVABLE_DEVICE);
+    GIVES(CKR_TOKEN_NOT_PRESENT, C_GetTokenInfo(OFFLINE_SPARE_ID, &info));
+    GIVES(CKR_TOKEN_NOT_PRESENT, C_CloseAllSessions(OFFLINE_SPARE_ID));
     ck_assert_uint_ne(C_GetSlotList(CK_TRUE, NULL, &count), CKR_OK);
-    ck_assert_uint_ne(C_OpenSession(SLOT_SPARE_ID, CKF_SERIAL_SESSION, NULL, NULL, &session),
+    ck_assert_uint_ne(C_OpenSession(OFFLINE_SPARE_ID, CKF_SERIAL_SESSION, NULL, NULL, &session),
                       CKR_OK);
 }
 END_TEST
@@ -70,7 +70,7 @@ START_TEST(the_log_has_the_cause)
 }
 END_TEST
 
-START_TEST(the_token_appears_in_the_empty_slot_and_under_its_own_number)
+START_TEST(the_token_appears_in_the_empty_slot_and_stays_there)
 {
     CK_SLOT_ID appeared = 0;
 
@@ -80,12 +80,29 @@ START_TEST(the_token_appears_in_the_empty_slot_and_under_its_own_number)
     has_token(fixture_slot);
     OK(log_in(open_session(0), CKU_USER, POCKET_CO_PIN));
     OK(C_WaitForSlotEvent(CKF_DONT_BLOCK, &appeared, NULL));
-    ck_assert_uint_ne(appeared, SLOT_SPARE_ID);
-    ck_assert_uint_eq(only_slot(), appeared);
+    ck_assert_uint_eq(appeared, OFFLINE_SPARE_ID);
+    ck_assert_uint_eq(only_slot(), OFFLINE_SPARE_ID);
     /* pkcs11-provider does this after a fork, and keeps its numbers. */
     OK(C_Finalize(NULL));
     OK(C_Initialize(NULL));
     (void)open_session(0);
+}
+END_TEST
+
+START_TEST(the_partition_in_the_spare_slot_still_has_its_usual_number)
+{
+    CK_SLOT_ID ids[2];
+    CK_TOKEN_INFO info;
+    CK_ULONG count = 2;
+
+    pocket_add_partition("beta", (const uint8_t[16]){0xf0, [15] = 5});
+    start_in_outage("false", QUADHSM_ECONN);
+    (void)only_slot();
+    pocket_fail(0, 0);
+    OK(C_GetSlotList(CK_FALSE, ids, &count));
+    ck_assert_mem_eq(ids, ((CK_SLOT_ID[]){OFFLINE_SPARE_ID, 5}), sizeof ids);
+    OK(C_GetTokenInfo(0x2a, &info));
+    ck_assert_mem_eq(info.label, "alpha ", 6);
 }
 END_TEST
 
@@ -121,7 +138,7 @@ START_TEST(configured_slots_are_the_empty_ones)
     pocket_fail(0, 0);
     has_token(7);
     ck_assert_uint_eq(flags_of(3), CKF_REMOVABLE_DEVICE);
-    GIVES(CKR_SLOT_ID_INVALID, C_GetSlotInfo(SLOT_SPARE_ID, &info));
+    GIVES(CKR_SLOT_ID_INVALID, C_GetSlotInfo(OFFLINE_SPARE_ID, &info));
 }
 END_TEST
 
@@ -132,6 +149,46 @@ START_TEST(a_known_slot_keeps_its_number_and_its_token)
     fake_clock_advance(STALE_MS);
     ck_assert_uint_eq(only_slot(), fixture_slot);
     has_token(fixture_slot);
+}
+END_TEST
+
+START_TEST(a_known_slot_outlasts_c_finalize)
+{
+    CK_ULONG count = 0;
+
+    fixture_start();
+    OK(C_Finalize(NULL));
+    pocket_fail(errors[_i], 1000);
+    OK(C_Initialize(NULL));
+    has_token(fixture_slot);
+    ck_assert_uint_eq(only_slot(), fixture_slot);
+    OK(C_GetMechanismList(fixture_slot, NULL, &count));
+    OK(C_CloseAllSessions(fixture_slot));
+    ck_assert_uint_ne(C_OpenSession(fixture_slot, CKF_SERIAL_SESSION, NULL, NULL, &session),
+                      CKR_OK);
+    pocket_fail(0, 0);
+    OK(log_in(open_session(0), CKU_USER, POCKET_CO_PIN));
+}
+END_TEST
+
+/* pkcs11-provider reads these once, and takes only such a token for its default. */
+START_TEST(a_slot_that_is_not_removable_has_its_token_from_the_start)
+{
+    const CK_FLAGS usable = CKF_LOGIN_REQUIRED | CKF_TOKEN_INITIALIZED | CKF_USER_PIN_INITIALIZED;
+    CK_TOKEN_INFO info;
+    CK_ULONG count = 0;
+
+    start_in_outage("false\n  slots: [{partition: alpha, slot: 7, removable: false}]", errors[_i]);
+    fixture_slot = only_slot();
+    ck_assert_uint_eq(flags_of(7), CKF_TOKEN_PRESENT);
+    has_token(7);
+    OK(C_GetTokenInfo(7, &info));
+    ck_assert_uint_eq(info.flags & (usable | CKF_USER_PIN_LOCKED | CKF_USER_PIN_FINAL_TRY), usable);
+    OK(C_GetMechanismList(7, NULL, &count));
+    ck_assert_uint_gt(count, 0);
+    ck_assert_uint_ne(C_OpenSession(7, CKF_SERIAL_SESSION, NULL, NULL, &session), CKR_OK);
+    pocket_fail(0, 0);
+    OK(log_in(open_session(0), CKU_USER, POCKET_CO_PIN));
 }
 END_TEST
 
@@ -156,10 +213,14 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_program_that_starts_in_an_outage_gets_an_empty_slot, 0,
                         error_count);
     tcase_add_test(tcase, the_log_has_the_cause);
-    tcase_add_test(tcase, the_token_appears_in_the_empty_slot_and_under_its_own_number);
+    tcase_add_test(tcase, the_token_appears_in_the_empty_slot_and_stays_there);
+    tcase_add_test(tcase, the_partition_in_the_spare_slot_still_has_its_usual_number);
     tcase_add_test(tcase, the_list_fits_its_size_query_although_the_cluster_has_returned);
     tcase_add_test(tcase, configured_slots_are_the_empty_ones);
     tcase_add_loop_test(tcase, a_known_slot_keeps_its_number_and_its_token, 0, error_count);
+    tcase_add_loop_test(tcase, a_known_slot_outlasts_c_finalize, 0, error_count);
+    tcase_add_loop_test(tcase, a_slot_that_is_not_removable_has_its_token_from_the_start, 0,
+                        error_count);
     tcase_add_test(tcase, a_lack_of_memory_is_still_an_error);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
