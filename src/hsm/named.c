@@ -573,6 +573,41 @@ void named_next_hash(const struct object *key, const struct object *public,
     (void)crypto_generichash_final(&state, ret_hash, NAMED_NEXT_HASH_SIZE);
 }
 
+static bool has_inherited(const struct object *next, const struct attribute *wanted,
+                          enum purpose purpose)
+{
+    const CK_ATTRIBUTE_TYPE type = wanted->type;
+    const struct attribute_rule *rule = object_rule(next->object_class, next->key_type, type);
+
+    if (rule == NULL || type == CKA_LABEL || type == CKA_QUADHSM_PURPOSE ||
+        type == CKA_PUBLIC_EXPONENT) {
+        return true;
+    }
+    if (rule->kind != ATTRIBUTE_BOOL) {
+        return bytes_compare(object_bytes(next, type), wanted->value) == 0;
+    }
+    if (object_flag(next, type)) {
+        return wanted->value.base[0] != 0 || rule->twin == TWIN_TRUE || rule->twin == TWIN_PRIVATE;
+    }
+    return wanted->value.base[0] == 0 || rule->twin == TWIN_FALSE ||
+           (purpose != PURPOSE_NONE && object_purpose_excludes(purpose, type));
+}
+
+bool named_next_is_current(const struct object *last, const struct object *next,
+                           enum purpose purpose)
+{
+    /* A key without tags may lack the attribute. */
+    const struct attribute tags = {CKA_QUADHSM_TAGS, object_bytes(last, CKA_QUADHSM_TAGS)};
+    struct draft template = {.count = 0};
+    bool is_current = has_inherited(next, &tags, purpose);
+
+    inherit(&template, last);
+    for (unsigned i = 0; is_current && i < template.count; i++) {
+        is_current = has_inherited(next, &template.list[i], purpose);
+    }
+    return is_current;
+}
+
 QH_RESULT named_next_generate(const struct object *key, const struct object *public,
                               struct object **ret_key, struct object **ret_public)
 {

@@ -127,6 +127,10 @@ QH_RESULT named_next_generate(const struct object *key, const struct object *pub
 #define NAMED_NEXT_HASH_SIZE 32u
 void named_next_hash(const struct object *key, const struct object *public,
                      uint8_t ret_hash[NAMED_NEXT_HASH_SIZE]);
+/* Has @next all that it would inherit from @last now? Both are keys, or both are public halves.
+ * @next may have another label, more protection, and fewer uses for the sake of its @purpose. */
+bool named_next_is_current(const struct object *last, const struct object *next,
+                           enum purpose purpose);
 
 /* Generate the HMAC key for the version of @key. It never leaves the cluster.
  * Errors and Owns: as above. */

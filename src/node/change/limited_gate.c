@@ -62,6 +62,17 @@ static QH_RESULT judge_difference(struct judging *judging, const struct object *
                                 judging->ret_detail);
 }
 
+/* These operations change a certificate only to let its label follow its key (object/labels.h),
+ * which is judged in the same transaction. */
+static bool follows_key(const struct judging *judging, const struct object *before,
+                        const struct object *after)
+{
+    const Quadhsm__Request__OpCase op = judging->request->message->op_case;
+
+    return before != NULL && after != NULL && before->object_class == CKO_CERTIFICATE &&
+           (op == QUADHSM__REQUEST__OP_KEY_PROMOTE || op == QUADHSM__REQUEST__OP_DESTROY);
+}
+
 /* KEY_RIGHT_EXPORT is for a new key whose value the caller may know. */
 static QH_RESULT judge_object(struct judging *judging, const struct object *before,
                               const struct object *after)
@@ -70,7 +81,7 @@ static QH_RESULT judge_object(struct judging *judging, const struct object *befo
     unsigned uses = judging->uses;
     enum qh_err err;
 
-    if (object == NULL) {
+    if (object == NULL || follows_key(judging, before, after)) {
         return QH_OK;
     }
     if (before != NULL || !object_has_secret(after)) {

@@ -200,9 +200,17 @@ static void try_use(struct rehearsal *rehearsal, const struct object *key,
     keep_best(rehearsal, outcome, params);
 }
 
+static bool is_pending(const struct rights_keys *keys, const struct object *key)
+{
+    const struct view_object *head = view_named_head_of(keys->view, keys->partition, key);
+
+    return head != NULL && named_is_pending(head->object, key);
+}
+
+/* The command and the module reach a pending version by its id. */
 static void judge_use(struct rehearsal *rehearsal, const struct object *key)
 {
-    if (rehearsal->keys.by_name) {
+    if (rehearsal->keys.by_name && !is_pending(&rehearsal->keys, key)) {
         rehearsal->use.name = wire_lend(named_name(key));
         rehearsal->use.version = (uint32_t)rehearsal->keys.version;
     }
@@ -331,6 +339,10 @@ static struct outcome judge_rotation(const struct rehearsal *rehearsal, const st
     }
     if (head != NULL && object_flag(head->object, CKA_QUADHSM_DISABLED)) {
         return (struct outcome){QH_EKEYUSE, KEY_GATE_STATE, versions_disabled};
+    }
+    if (head != NULL &&
+        versions_check_pending(&rehearsal->request, keys->partition, head->object, &why) != QH_OK) {
+        return (struct outcome){QH_EKEYUSE, KEY_GATE_STATE, why};
     }
     return allowed_unless(approval_use_needed(&rehearsal->request, key));
 }
@@ -506,6 +518,10 @@ static const char *remark_on_name(const struct rehearsal *rehearsal)
     const char *why = NULL;
     char name[NAMED_FULL_NAME_ROOM];
 
+    if (rehearsal->deed->use == OBJECT_SIGN && rehearsal->deed->rights == 0 && keys->count > 0 &&
+        is_pending(keys, keys->list[0]->object)) {
+        return "the version is pending, so a use by name, as in Transit, does not sign with it";
+    }
     if (creates) {
         head = view_named_head(keys->view, keys->partition,
                                rights_keys_split(rehearsal->ask->key).text);

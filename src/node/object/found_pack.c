@@ -3,7 +3,62 @@
 
 #include "node/request/node.h"
 #include "node/request/used_keys.h"
+#include "node/view/view_named.h"
 #include "node/view/view_origin.h"
+
+/* Except for AES and DES3, a key's check value is a hash, which would give a short secret away. */
+static bool hides_check_value(const struct request *request, const struct object *object)
+{
+    return request->ticket.role == HSM_ROLE_AUDITOR && object->object_class == CKO_SECRET_KEY &&
+           object->key_type != CKK_AES && object->key_type != CKK_DES3;
+}
+
+/* A version keeps its flag when a later one overtakes it, but clients take the flag as it is. */
+static bool hides_pending(const struct object_context *context, const struct object *object)
+{
+    const struct view_object *head =
+        object_flag(object, CKA_QUADHSM_PENDING)
+            ? view_named_head_of(context->request->node->view, context->partition, object)
+            : NULL;
+
+    return head != NULL && !named_is_pending(head->object, object);
+}
+
+/* Copy the attributes of @object to @room, except @type. */
+static void leave_out(struct object *object, CK_ATTRIBUTE_TYPE type,
+                      struct attribute room[ATTRIBUTES_MAX])
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < object->attribute_count && count < ATTRIBUTES_MAX; i++) {
+        if (object->attributes[i].type != type) {
+            room[count++] = object->attributes[i];
+        }
+    }
+    object->attributes = room;
+    object->attribute_count = count;
+}
+
+static QH_RESULT add_censored(struct found_pack *pack, const struct object_context *context,
+                              const struct object *object, const struct view_object *found)
+{
+    struct key_shown shown = object_context_show(context, object);
+    struct attribute room[ATTRIBUTES_MAX], common_room[ATTRIBUTES_MAX];
+    struct object common;
+
+    if (hides_check_value(context->request, object)) {
+        leave_out(&shown.object, CKA_CHECK_VALUE, room);
+    }
+    if (hides_pending(context, object)) {
+        leave_out(&shown.object, CKA_QUADHSM_PENDING, room);
+        if (object->common != NULL) {
+            common = *object->common;
+            leave_out(&common, CKA_QUADHSM_PENDING, common_room);
+            shown.object.common = &common;
+        }
+    }
+    return object_pack_add(&pack->objects, shown, found, pack->size_max);
+}
 
 /* Add a key with its value. */
 static QH_RESULT add_shown(struct found_pack *pack, struct request *request,
@@ -18,31 +73,9 @@ static QH_RESULT add_shown(struct found_pack *pack, struct request *request,
     }
     if (err == QH_OK) {
         pack->has_value = true;
-        err = object_pack_add(&pack->objects, object_context_show(context, opened), found,
-                              pack->size_max);
+        err = add_censored(pack, context, opened, found);
     }
     return err;
-}
-
-/* Except for AES and DES3, a key's check value is a hash, which would give a short secret away. */
-static struct key_shown censor(const struct request *request, struct key_shown shown,
-                               struct attribute room[ATTRIBUTES_MAX])
-{
-    const struct object *object = &shown.object;
-    unsigned count = 0;
-
-    if (request->ticket.role != HSM_ROLE_AUDITOR || object->object_class != CKO_SECRET_KEY ||
-        object->key_type == CKK_AES || object->key_type == CKK_DES3) {
-        return shown;
-    }
-    for (unsigned i = 0; i < object->attribute_count && count < ATTRIBUTES_MAX; i++) {
-        if (object->attributes[i].type != CKA_CHECK_VALUE) {
-            room[count++] = object->attributes[i];
-        }
-    }
-    shown.object.attributes = room;
-    shown.object.attribute_count = count;
-    return shown;
 }
 
 QH_RESULT found_pack_add(struct found_pack *pack, struct request *request,
@@ -55,13 +88,7 @@ QH_RESULT found_pack_add(struct found_pack *pack, struct request *request,
         return err == QH_OK ? add_shown(pack, request, context, found) : err;
     }
     err = view_origin_apply(request->node->view, context->partition->id, found->object, &marked);
-    if (err == QH_OK) {
-        const struct object *object = marked != NULL ? marked : found->object;
-        struct attribute room[ATTRIBUTES_MAX];
-
-        err = object_pack_add(&pack->objects,
-                              censor(request, object_context_show(context, object), room), found,
-                              pack->size_max);
-    }
-    return err;
+    return err == QH_OK
+               ? add_censored(pack, context, marked != NULL ? marked : found->object, found)
+               : err;
 }

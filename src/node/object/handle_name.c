@@ -168,23 +168,6 @@ static QH_RESULT choose_label(const struct object_context *context, struct model
     return err == QH_OK ? label_model(&model->key, label) : err;
 }
 
-/* Servers may already depend on a pending version, so no rotation overtakes it. The leader logs the
- * refusal of a scheduled one only if it lacks the name. */
-static QH_RESULT refuse_pending(const struct request *request, const struct object *key,
-                                const char **ret_detail)
-{
-    char name[NAMED_FULL_NAME_ROOM];
-
-    (void)named_full_name(key, name);
-    *ret_detail = versions_is_scheduled(request)
-                      ? "a version is pending: promote or destroy it"
-                      : explain_text("version %" PRIu64 " is pending: make it the newest with "
-                                     "quadhsm key rotate %s --promote, or give it up with quadhsm "
-                                     "key destroy %s:v%" PRIu64,
-                                     named_version(key), name, name, named_version(key));
-    return QH_EKEYUSE;
-}
-
 /* Inside view_enter(). */
 static QH_RESULT find_model(const struct request *request, struct model *model,
                             const char **ret_detail)
@@ -204,9 +187,11 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
         *ret_detail = NOT_DUE;
         return QH_EPERM;
     }
-    key = head != NULL ? view_named_pending(view, context.partition, head->object) : NULL;
-    if (key != NULL) {
-        return refuse_pending(request, key->object, ret_detail);
+    err = head != NULL
+              ? versions_check_pending(request, context.partition, head->object, ret_detail)
+              : QH_OK;
+    if (err != QH_OK) {
+        return err;
     }
     key = head != NULL ? view_named_last(view, context.partition, head->object) : NULL;
     if (key == NULL) {

@@ -22,8 +22,41 @@ static uint64_t now_unix_s(const struct request *request)
     return shared_time_estimate_unix_ms(request->node) / 1000u;
 }
 
-/* The last version may have been restricted since the pending one was made. Its successor must not
- * get around that. */
+/* The public half of @key, or NULL. The change is refused if it changes. */
+static const struct object *read_public(const struct versions *versions, const struct object *key)
+{
+    const uint8_t *partition = versions->context->partition->id;
+    const struct view_object *found = view_named_part(versions->request->node->view, partition,
+                                                      named_beside(key, KEY_NAME_PUBLIC));
+    struct record_key record;
+
+    if (found == NULL) {
+        return NULL;
+    }
+    record = record_key_object(partition, found->id);
+    change_compare_unchanged(versions->changes, versions->store, &record);
+    return found->object;
+}
+
+static bool is_current(const struct versions *versions, const struct object *last,
+                       const struct object *key)
+{
+    const struct object *old = read_public(versions, last), *new = read_public(versions, key);
+
+    return named_next_is_current(last, key, object_purpose(key)) &&
+           (old == NULL || new == NULL || named_next_is_current(old, new, object_purpose(key)));
+}
+
+static bool lacks_hmac(const struct versions *versions, const struct object *head,
+                       const struct object *key)
+{
+    return object_flag(head, CKA_QUADHSM_WITH_HMAC) && key->key_type != CKK_GENERIC_SECRET &&
+           view_named_part(versions->request->node->view, versions->context->partition->id,
+                           named_beside(key, KEY_NAME_HMAC)) == NULL;
+}
+
+/* The name or its last version may have changed since the pending one was made. A promotion must
+ * not undo that. */
 static QH_RESULT check_against_last(const struct versions *versions, const struct object *head,
                                     const struct object *key)
 {
@@ -31,14 +64,22 @@ static QH_RESULT check_against_last(const struct versions *versions, const struc
     const struct object *last = versions_last(versions, head, &marks);
     unsigned groups = purpose_groups(last != NULL ? object_purpose(last) : PURPOSE_NONE);
     char name[NAMED_FULL_NAME_ROOM];
+    const char *why;
 
-    if ((marks & ~object_marks(key)) == 0 && (purpose_groups(object_purpose(key)) & ~groups) == 0) {
+    if ((marks & ~object_marks(key)) != 0 || (purpose_groups(object_purpose(key)) & ~groups) != 0) {
+        why = "the newest version was restricted or marked after the pending one was made: do "
+              "that to both";
+    } else if (last != NULL && !is_current(versions, last, key)) {
+        why = "the newest version has other uses, tags or attributes than the pending one: "
+              "compare them with quadhsm key show, and make the change to both";
+    } else if (lacks_hmac(versions, head, key)) {
+        why = "the pending version has no HMAC key: set --hmac off for this rotation";
+    } else {
         return QH_OK;
     }
-    *versions->detail = explain_text(
-        "the newest version was restricted or marked after the pending one was made: run quadhsm "
-        "key destroy %s:v%" PRIu64 ", and prepare another one",
-        named_full_name(head, name), named_version(key));
+    *versions->detail =
+        explain_text("%s, or run quadhsm key state %s:v%" PRIu64 " deactivated and prepare another",
+                     why, named_full_name(head, name), named_version(key));
     return QH_EREFUSED;
 }
 

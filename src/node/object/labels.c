@@ -9,6 +9,7 @@
 #include "node/request/node.h"
 
 #define PAGE_MAX 64u
+#define CERTIFICATES_MAX 8u /* that get a label, and that lose it, in one move */
 
 static struct bytes label_of(const struct object *key)
 {
@@ -91,6 +92,135 @@ QH_RESULT labels_keep(struct edits *edits, const struct object *part)
                                                                         : QH_OK;
 }
 
+/* ---- certificates ---- */
+
+struct followers {
+    struct edits *edits;
+    const struct object *newest; /* its private key */
+    struct bytes label;          /* that the certificates have */
+    enum qh_err (*follow)(struct followers *followers, const struct object *certificate);
+    unsigned own_count, other_count; /* of the newest version, and of the others */
+};
+
+/* A user can give its key any CKA_ID, so the certificate must also contain the public key. */
+static bool certifies(const struct object *certificate, const struct object *key)
+{
+    const struct bytes value = object_bytes(certificate, CKA_VALUE);
+    const struct bytes info = object_bytes(key, CKA_PUBLIC_KEY_INFO);
+
+    return bytes_compare(object_bytes(certificate, CKA_ID), object_bytes(key, CKA_ID)) == 0 &&
+           info.size > 0 && value.size >= info.size &&
+           memmem(value.base, value.size, info.base, info.size) != NULL;
+}
+
+static QH_RESULT relabel_certificate(struct edits *edits, const struct amendment *amendment)
+{
+    return object_flag(amendment->object, CKA_MODIFIABLE) &&
+                   !object_flag(amendment->object, CKA_TRUSTED)
+               ? edits_amend(edits, amendment, NULL)
+               : QH_OK;
+}
+
+static QH_RESULT follow_newest(struct followers *followers, const struct object *certificate)
+{
+    struct amendment amendment = {.object = certificate};
+
+    if (!certifies(certificate, followers->newest) || followers->own_count++ >= CERTIFICATES_MAX) {
+        return QH_OK;
+    }
+    amendment_put(&amendment, CKA_LABEL, label_of(followers->newest));
+    return relabel_certificate(followers->edits, &amendment);
+}
+
+static QH_RESULT follow_other(struct followers *followers, const struct object *certificate)
+{
+    const struct edits *edits = followers->edits;
+    const struct attribute wanted[] = {
+        {CKA_ID, object_bytes(certificate, CKA_ID)},
+        {CKA_QUADHSM_SERIES, object_bytes(followers->newest, CKA_QUADHSM_SERIES)}};
+    const struct view_query query = {.partition = edits->context.partition->id,
+                                     .template = {wanted, 2},
+                                     .with_private = true,
+                                     .limit = PAGE_MAX,
+                                     .steps = UINT_MAX};
+    struct amendment amendment = {.object = certificate};
+    struct view_page page = {.list = NULL};
+    enum qh_err err;
+
+    if (certifies(certificate, followers->newest) || followers->other_count >= CERTIFICATES_MAX) {
+        return QH_OK;
+    }
+    err = view_find(edits->request->node->view, &query, &page);
+    for (unsigned i = 0; i < page.count + edits->count; i++) {
+        const struct object *key =
+            i < page.count ? page.list[i]->object : edits->list[i - page.count].object;
+
+        if (key != NULL && named_part(key) == KEY_NAME_KEY &&
+            named_same_series(key, followers->newest) && certifies(certificate, key)) {
+            named_retire(&amendment, named_beside(key, KEY_NAME_KEY));
+        }
+    }
+    free(page.list);
+    followers->other_count += amendment.count;
+    return err == QH_OK ? relabel_certificate(followers->edits, &amendment) : err;
+}
+
+static QH_RESULT offer_follower(struct followers *followers, const struct object *object)
+{
+    return object != NULL && object->object_class == CKO_CERTIFICATE &&
+                   share_folder(object, followers->newest) &&
+                   bytes_compare(label_of(object), followers->label) == 0
+               ? followers->follow(followers, object)
+               : QH_OK;
+}
+
+static enum qh_err visit_follower(void *data, const struct view_object *found)
+{
+    struct followers *followers = data;
+
+    return offer_follower(followers, edits_get(followers->edits, found->id));
+}
+
+/* Earlier steps of the change may have brought a certificate back, or given it the label. */
+static QH_RESULT visit_followers(struct followers *followers)
+{
+    const struct edits *edits = followers->edits;
+    enum qh_err err = labels_visit(&edits->context, followers->newest, followers->label,
+                                   CKO_CERTIFICATE, visit_follower, followers);
+
+    for (unsigned i = 0; err == QH_OK && i < edits->count; i++) {
+        err = offer_follower(followers, edits->list[i].object);
+    }
+    return err;
+}
+
+/* Java finds a key by the label of its certificate. A rotation therefore leaves the label to the
+ * old certificate unless the new version has one. */
+static QH_RESULT move_certificates(struct edits *edits, const struct object *head,
+                                   struct labels_move move)
+{
+    const struct named_place place = {head, move.to, KEY_NAME_KEY};
+    struct followers followers = {edits, edits_part(edits, place), .follow = follow_newest};
+    struct amendment retired = {.object = head};
+    enum qh_err err;
+
+    if (followers.newest == NULL || followers.newest->object_class != CKO_PRIVATE_KEY ||
+        named_is_retired(followers.newest)) {
+        return QH_OK;
+    }
+    named_retire(&retired, place);
+    followers.label = retired.list[0].value;
+    err = visit_followers(&followers);
+    followers.label = label_of(followers.newest);
+    if (err == QH_OK && followers.own_count == 0) {
+        err = visit_followers(&followers);
+    }
+    followers.follow = follow_other;
+    return err == QH_OK && (followers.own_count > 0 || move.to < move.from)
+               ? visit_followers(&followers)
+               : err;
+}
+
 /* ---- the versions ---- */
 
 static QH_RESULT give(struct edits *edits, struct named_place place, struct bytes label)
@@ -154,7 +284,7 @@ QH_RESULT labels_take(struct edits *edits, const struct object *head, struct lab
             err = labels_retire_namesakes(edits, place);
         }
     }
-    return err;
+    return err == QH_OK ? move_certificates(edits, head, move) : err;
 }
 
 struct namesakes {

@@ -1,7 +1,8 @@
 /* Keeps the label by which applications find a name. The name object owns it (NAMED_RETURN_LABEL):
  * it is the label that the key of the newest version was last given. Each new version gets it, and
  * the version before gets NAME:vN. A version with any other label keeps that one. The
- * public halves pass on a label of their own in the same way.
+ * public halves pass on a label of their own in the same way. The certificates of versions follow
+ * in the same change, whichever operation makes another version the newest.
  *
  * The name object of an older build does not state the label, and neither does one whose label is
  * longer than LABELS_KEPT_SIZE_MAX. The label of the last version then counts.

@@ -187,6 +187,29 @@ QH_RESULT versions_check_rules(const struct rules *rules, const struct object *k
     return err == QH_OK ? rules_judge_made(rules, key, ret_detail) : err;
 }
 
+/* A version from a backup may have been promoted since, so the advice keeps it able to decrypt. The
+ * leader logs the refusal of a scheduled rotation only if it lacks the name. */
+QH_RESULT versions_check_pending(const struct request *request,
+                                 const struct directory_partition *partition,
+                                 const struct object *head, const char **ret_detail)
+{
+    const struct view_object *key = view_named_pending(request->node->view, partition, head);
+    char name[NAMED_FULL_NAME_ROOM];
+
+    if (key == NULL) {
+        return QH_OK;
+    }
+    (void)named_full_name(head, name);
+    *ret_detail =
+        versions_is_scheduled(request)
+            ? "a version is pending: promote or deactivate it"
+            : explain_text("version %" PRIu64 " is pending: make it the newest with quadhsm key "
+                           "rotate %s --promote, or give it up with quadhsm key state %s:v%" PRIu64
+                           " deactivated",
+                           named_version(key->object), name, name, named_version(key->object));
+    return QH_EKEYUSE;
+}
+
 bool versions_is_scheduled(const struct request *request)
 {
     return request->message->op_case == QUADHSM__REQUEST__OP_KEY_ROTATE_DUE;
@@ -384,8 +407,14 @@ static QH_RESULT put_version(struct addition *addition)
 
 static QH_RESULT add_version(struct addition *addition)
 {
+    const struct versions *versions = addition->versions;
     enum qh_err err = choose_version(addition);
 
+    if (err == QH_OK && addition->way == VERSIONS_GIVEN && !addition->is_new &&
+        addition->version > named_version(addition->head)) {
+        err = versions_check_pending(versions->request, versions->context->partition,
+                                     addition->head, versions->detail);
+    }
     if (err == QH_OK) {
         err = check_public_state(addition, addition->key);
     }

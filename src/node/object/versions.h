@@ -52,6 +52,12 @@ extern const char versions_disabled[];
 QH_RESULT versions_check_rules(const struct rules *rules, const struct object *key,
                                const char **ret_detail);
 
+/* Servers may already depend on a pending version, so no new version overtakes it.
+ * Errors: QH_EKEYUSE, with a detail. Thread: any, inside view_enter(). */
+QH_RESULT versions_check_pending(const struct request *request,
+                                 const struct directory_partition *partition,
+                                 const struct object *head, const char **ret_detail);
+
 /* Is @request a rotation by the schedule, and not by a client? */
 bool versions_is_scheduled(const struct request *request);
 /* Is it one that leaves its version pending? */

@@ -26,6 +26,21 @@ const struct key_rights *limited_rights(const struct request *request)
     return user != NULL ? user->rights : &none;
 }
 
+/* The NAME of a label NAME:vN, or else the label. */
+static struct bytes without_version(struct bytes label)
+{
+    size_t end = label.size;
+
+    while (end > 0 && label.base[end - 1] >= '0' && label.base[end - 1] <= '9') {
+        end--;
+    }
+    if (end < label.size && end > 2 && memcmp(label.base + end - 2, ":v", 2) == 0 &&
+        key_name_valid((struct bytes){label.base, end - 2})) {
+        label.size = end - 2;
+    }
+    return label;
+}
+
 struct key_rights_target limited_target(const struct object *object)
 {
     struct bytes text = named_name(object);
@@ -35,6 +50,9 @@ struct key_rights_target limited_target(const struct object *object)
     }
     if (text.size == 0) {
         text = object_bytes(object, CKA_QUADHSM_FORMER_LABEL);
+    }
+    if (object->object_class == CKO_CERTIFICATE) {
+        text = without_version(text);
     }
     return (struct key_rights_target){object_bytes(object, CKA_QUADHSM_FOLDER), text};
 }

@@ -164,6 +164,81 @@ START_TEST(neither_step_gets_around_the_officers)
 }
 END_TEST
 
+START_TEST(a_promotion_undoes_no_change_between_the_steps)
+{
+    static const struct {
+        enum key_name_part part;
+        CK_ATTRIBUTE_TYPE type;
+    } flags[] = {{KEY_NAME_KEY, CKA_DERIVE},
+                 {KEY_NAME_KEY, CKA_SIGN},
+                 {KEY_NAME_KEY, CKA_COPYABLE},
+                 {KEY_NAME_PUBLIC, CKA_VERIFY}};
+    const CK_ATTRIBUTE_TYPE type = flags[_i].type;
+
+    prepare_pair();
+    for (uint64_t version = 1; version <= 2; version++) {
+        const struct naming_id id = naming_part("data", version, flags[_i].part);
+
+        ck_assert_int_eq(naming_set_flag(id, type, !object_flag(naming_object(id), type)), QH_OK);
+        ck_assert_int_eq(naming_promote("data", 2), version == 1 ? QH_EREFUSED : QH_OK);
+    }
+}
+END_TEST
+
+START_TEST(a_name_with_hmac_keys_promotes_no_version_without_one)
+{
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    ck_assert_int_eq(naming_prepare("data", PURPOSE_NONE), QH_OK);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_WITH_HMAC, true), QH_OK);
+    ck_assert_int_eq(naming_promote("data", 2), QH_EREFUSED);
+    ck_assert_int_eq(naming_set_flag(naming_head("data"), CKA_QUADHSM_WITH_HMAC, false), QH_OK);
+    ck_assert_int_eq(naming_promote("data", 2), QH_OK);
+}
+END_TEST
+
+START_TEST(a_pair_is_promoted_with_the_purpose_that_it_was_prepared_for)
+{
+    naming_generate("data", true);
+    ck_assert_int_eq(naming_set_flag(KEY(1), CKA_DERIVE, true), QH_OK);
+    ck_assert_int_eq(naming_prepare("data", PURPOSE_SIGN), QH_OK);
+    ck_assert_int_eq(naming_promote("data", 2), QH_OK);
+}
+END_TEST
+
+START_TEST(no_import_overtakes_a_pending_version)
+{
+    ck_assert_int_eq(naming_import("data", 2, 2, NULL), QH_OK);
+    ck_assert_int_eq(naming_prepare("data", PURPOSE_NONE), QH_OK);
+    ck_assert_int_eq(naming_import("data", 4, 4, NULL), QH_EKEYUSE);
+    ck_assert_int_eq(naming_import("data", 1, 1, NULL), QH_OK);
+    ck_assert_int_eq(naming_promote("data", 3), QH_OK);
+}
+END_TEST
+
+/* With _i the certificate has only the id of the version, and another public key. */
+START_TEST(a_certificate_follows_only_the_key_that_it_contains)
+{
+    struct template certificate = {.count = 0}, wanted = {.count = 0};
+
+    prepare_pair();
+    with_ulong(&certificate, CKA_CLASS, CKO_CERTIFICATE);
+    with_ulong(&certificate, CKA_CERTIFICATE_TYPE, CKC_X_509);
+    with_flag(&certificate, CKA_TOKEN, true);
+    with_text(&certificate, CKA_SUBJECT, "subject");
+    with_text(&certificate, CKA_LABEL, "data:v2");
+    with(&certificate, CKA_ID, object_bytes(naming_object(KEY(2)), CKA_ID));
+    with(&certificate, CKA_VALUE,
+         object_bytes(naming_object(KEY(_i == 0 ? 2 : 1)), CKA_PUBLIC_KEY_INFO));
+    ck_assert_int_eq(naming_create(&certificate), QH_OK);
+    with_ulong(&wanted, CKA_CLASS, CKO_CERTIFICATE);
+    with_text(&wanted, CKA_LABEL, "data");
+    ck_assert_int_eq(naming_promote("data", 2), QH_OK);
+    ck_assert_uint_eq(naming_count(&wanted), _i == 0);
+    ck_assert_int_eq(naming_destroy(KEY(2)), QH_OK);
+    ck_assert_uint_eq(naming_count(&wanted), 0);
+}
+END_TEST
+
 START_TEST(a_disabled_name_or_version_is_not_promoted)
 {
     prepare_pair();
@@ -247,6 +322,11 @@ TEST_MAIN()
     tcase_add_test(test, a_version_that_was_never_promoted_does_not_take_over_from_a_destroyed_one);
     tcase_add_test(test, a_recovered_cluster_skips_numbers_for_a_pending_version_and_only_once);
     tcase_add_test(test, neither_step_gets_around_the_officers);
+    tcase_add_loop_test(test, a_promotion_undoes_no_change_between_the_steps, 0, 4);
+    tcase_add_test(test, a_name_with_hmac_keys_promotes_no_version_without_one);
+    tcase_add_test(test, a_pair_is_promoted_with_the_purpose_that_it_was_prepared_for);
+    tcase_add_test(test, no_import_overtakes_a_pending_version);
+    tcase_add_loop_test(test, a_certificate_follows_only_the_key_that_it_contains, 0, 2);
     tcase_add_loop_test(test, a_disabled_name_or_version_is_not_promoted, 0, 2);
     tcase_add_loop_test(
         test, the_purpose_of_a_pending_version_binds_the_name_only_once_it_is_promoted, 0, 2);
