@@ -1,10 +1,12 @@
 #!/bin/bash
-# Rotations in two steps through the command, the module and Transit, on keys that 3531b0ce has made and rotated. Under a hold,
-# neither a pending version nor the rule unique-labels is written. Ends with "N passed, N failed".
+# Rotations in two steps through the command, the module, Transit and KMIP, on keys that 3531b0ce has made and rotated. Under a
+# hold, neither a pending version nor the rule unique-labels is written. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
 # shellcheck source=tests/gateway/lib.sh
 . "$(dirname "$0")/lib.sh"
+# shellcheck source=tests/gateway/kmip.sh
+. "$(dirname "$0")/kmip.sh"
 need openssl curl pkcs11-tool
 released_find 3531b0ce || skip "$released"
 cd "$work" || exit 1
@@ -17,8 +19,17 @@ reads() { # KEY LABEL pubkey|cert
     pkcs11-tool --module "$released/.libs/libquadhsm-pkcs11.so" --token-label apps --read-object --type "$3" --id "$(id_of "$1")" \
         --label "$2" --output-file read.der
 }
-certifies() { # KEY
-    key request "$1" --subject /CN=site --self-signed --out "$1.crt" && key import "$1.crt" --label "$1"
+certifies() { # KEY [OPTION...]
+    rm -f "$1.crt"
+    key request "$@" --subject /CN=site --self-signed --out "$1.crt" && key import "$1.crt" --label "$@"
+}
+fits() { # LABEL
+    key list --versions --json | python3 -c 'import json, sys
+rows = [row for row in json.load(sys.stdin) if row["label"] == sys.argv[1]]
+sys.exit(len({row["id"] for row in rows}) != 1 or not any("certificate" in row["type"] for row in rows))' "$1"
+}
+locate() {
+    PYTHONPATH=$top_srcdir/tests/gateway python3 -c 'import kmip_wire; print(kmip_wire.Client("lister-kmip.conf").ask("Locate"))'
 }
 by_release() { # COMMAND...
     local quadhsm=$released/quadhsm
@@ -62,7 +73,7 @@ check "the list of versions shows it" prints '^ *3 +site:v3 .*pending' key versi
 check "the released command does not take it for the newest" prints_no site:v3 by_release key versions site
 check "it gets its certificate" certifies site:v3
 check "the name still means version 2" prints 'site, version 2$' key show site
-check_refused "no rotation overtakes it" 1 'key rotate site --promote.*key destroy site:v3' key rotate site
+check_refused "no rotation overtakes it" 1 'key rotate site --promote.*key state site:v3 deactivated' key rotate site
 check "nor does one of Transit" gateway_answers 400 pending shop POST transit/keys/site/rotate
 check "Transit has version 2 as the latest" gateway_answers 200 '"latest_version": *2' shop GET transit/keys/site
 check "and lists no other" not grep '"3"' printed
@@ -70,6 +81,7 @@ check "it signs with version 2" gateway_answers 200 vault:v2: shop POST transit/
 check "and not with version 3" gateway_answers 400 pending shop POST transit/sign/site '{"input":"eA==","key_version":3}'
 
 run po user add signer --role co --allow sign:site --new-password-file "$pins/co"
+check "explain lets it sign" po rights explain signer sign site:v3
 check_refused "a promotion needs the right create" 1 'lacks the right create' key rotate site --promote --user signer
 check_refused "and a version that is pending" 1 'no pending version 1' key rotate site:v1 --promote
 check "the version is promoted" prints 'site has version 3 now' key rotate site --promote
@@ -81,6 +93,8 @@ check "and the second" prints 'key_promote.*version=3' officer audit list --key 
 
 # ---- a limited user, and a schedule
 
+run officer backup secret --out recovery.txt
+run officer backup keep 7d
 run po user add rotator --role co --allow create:data --new-password-file "$pins/co"
 run key generate --type aes:256 --name data
 check "the right create prepares" key rotate data --prepare --user rotator
@@ -89,7 +103,62 @@ check "and promotes" key rotate data:v2 --promote --user rotator
 run key rotate data --prepare
 run key set data --rotate-every 5s
 check "a schedule waits for a pending version" process_soon alpha grep -q 'scheduled rotation has failed: a version is pending' alpha.log
+check_refused "explain knows that no rotation is made" 1 'version 3 is pending' po rights explain rotator create data
 run key set data --rotate-every off
 check "which can be given up" key destroy data:v3 --yes
 check "its number stays used" prints 'data has version 4 now' key rotate data
+run po key undelete data:v3
+check "an overtaken version is not pending in the list of versions" prints_no pending key versions data
+check "nor in its description" prints_no pending key show data:v3 --json
+
+# ---- certificates follow their keys, whatever rights others have
+
+run po user add owner --role co --allow all:web --new-password-file "$pins/co"
+run po user add server --role co --allow sign:web --new-password-file "$pins/co"
+run key generate --type ec:P-256 --name web --derive --user owner
+run certifies web --user owner
+run key rotate web --prepare --user owner
+check "a right on a name covers the certificate of a version" certifies web:v2 --user owner
+run key set web --no-derive
+check_refused "a promotion gives back no use" 1 'other uses' key rotate web --promote
+run key set web:v2 --no-derive
+run key rotate web --promote --user owner
+check "the label has the new key and its certificate" fits web
+run key destroy web:v2 --yes --user owner
+check "then the old ones, when the promotion is undone" fits web
+run po key undelete web:v2
+check "and the new ones, when the version comes back" fits web
+run key rotate web --user owner
+check "a rotation in one step leaves the label to the old certificate" reads web:v2 web cert
+check "until the new one is imported" certifies web --user owner
+check "which then has it alone" fits web
+run key rotate web --prepare
+check "a promotion without a certificate warns" prints 'still has the certificate of the old version' key rotate web --promote
+run key generate --type ec:P-256 --name inner --label outer
+run po rights grant rotator create inner
+run certifies outer
+run key rotate inner --prepare
+run certifies inner:v2
+run key tag inner --set owner=shop
+check_refused "a promotion loses no tag" 1 'other uses, tags' key rotate inner --promote
+run key tag inner --remove owner
+check "a right on the name is enough to promote it under another label" key rotate inner --promote --user rotator
+check "which its certificate also gets" fits outer
+
+# ---- a backup between the two steps
+
+run kmip_gateway kmip 5696
+run kmip_user lister co kmip
+run key generate --type aes:256 --name orders
+locate >located || give_up "Locate has failed"
+run key rotate orders --prepare
+check "KMIP lists no pending version" test "$(locate)" = "$(cat located)"
+run "$quadhsm" backup create backup
+run key rotate orders --promote
+run key encrypt orders --in site.crt --out order.cms
+run key destroy orders --yes
+run po key purge orders --yes
+check "a restore warns of a pending version" prints 'orders:v2 .*may have been promoted' \
+    officer backup restore-key backup orders --partition apps --recovery recovery.txt
+check "which opens what it has encrypted meanwhile" prints 'BEGIN CERTIFICATE' key decrypt orders --in order.cms
 finish

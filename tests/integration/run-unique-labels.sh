@@ -57,6 +57,15 @@ done
 run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=other -keyout other.key -out other.crt
 taken "that of another key does not" key import other.crt --label site
 check "the pair is rotated in spite of its certificates" key rotate site
+for number in 1 2; do
+    run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=Corp -keyout ca.key -out ca.crt
+    run key generate --type ec:P-256 --label "web$number"
+    run key request "web$number" --subject /CN=web --out "web$number.csr"
+    run openssl x509 -req -in "web$number.csr" -CA ca.crt -CAkey ca.key -out web.crt
+    cat web.crt ca.crt >chain.pem
+    check "chain $number is imported, whose issuer has a new key" key import chain.pem --label "web$number"
+done
+check "the second issuer has got a free label, once" prints 'Corp-[0-9a-f]{8} .*was there already' key import chain.pem --label web2
 run key generate --type aes:256 --label one --folder red
 taken "no key moves into a folder that has its label" key set one --folder red
 

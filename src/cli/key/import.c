@@ -281,11 +281,14 @@ static int look_around(struct import *import, const struct keyfile_certificate *
             ? ATTRLIST(quadhsm_bytes(CKA_ID, importer->id.bytes, importer->id.size))
             : ATTRLIST(quadhsm_text(CKA_LABEL, import->label));
     OBJECTS_SCOPED struct objects found = {0};
-    int status = importer_query(importer, query, import->label, &found);
+    int status = importer_settle_certificates(importer, certificate);
     bool fits = false, foreign = false;
     uint8_t hash[KEY_ID_SIZE];
     char other[2 * QUADHSM_OBJECT_ID_SIZE + 1];
 
+    if (status == EXIT_DONE) {
+        status = importer_query(importer, query, import->label, &found);
+    }
     for (size_t i = 0; i < found.count && status == EXIT_DONE && !fits; i++) {
         struct bytes its = attribute_bytes(found.list[i], CKA_ID);
         OBJECTS_SCOPED struct objects keys = {0};
@@ -387,7 +390,8 @@ static int import_certificate(struct import *import, const struct keyfile_certif
     attrlist_add_bytes(&template, CKA_ISSUER, certificate->issuer);
     attrlist_add_bytes(&template, CKA_SERIAL_NUMBER, certificate->serial);
     if (status == EXIT_DONE) {
-        status = importer_create(importer, &template, "importing the certificate");
+        status = own ? importer_create(importer, &template, "importing the certificate")
+                     : importer_create_issuer(importer, &template);
     }
     if (status == EXIT_DONE) {
         warn_of_folder(importer, importer->objects[importer->count - 1]);

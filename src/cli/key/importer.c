@@ -1,13 +1,20 @@
 /* Looks for keys before they are imported, and reports the imported objects. See importer.h. */
 #include "cli/key/importer.h"
 
+#include <inttypes.h>
+#include <string.h>
+
 #include "base/assert.h"
 #include "base/cryptoki_former.h"
+#include "base/key_name.h"
+#include "base/text.h"
 #include "cli/core/pace.h"
 #include "cli/key/bounds.h"
 #include "cli/key/derive.h"
 #include "cli/key/names.h"
 #include "cli/object/describe.h"
+
+#define SUFFIX_ID_SIZE 4u /* bytes of CKA_ID in the label of an issuer */
 
 int importer_query(const struct importer *importer, const struct attrlist *query, const char *name,
                    struct objects *ret_found)
@@ -264,7 +271,8 @@ void importer_add(struct importer *importer, struct quadhsm_object *object, bool
     importer->made[importer->count++] = made;
 }
 
-int importer_create(struct importer *importer, const struct attrlist *template, const char *doing)
+/* Returns a code of quadhsm.h. */
+static int create(struct importer *importer, const struct attrlist *template)
 {
     struct quadhsm_object *object = NULL;
     struct pace pace = {0};
@@ -273,11 +281,126 @@ int importer_create(struct importer *importer, const struct attrlist *template, 
     do {
         err = quadhsm_create(importer->token, template->list, template->count, &object);
     } while (pace_waits(&pace, err));
-    if (err != QUADHSM_OK) {
-        return cli_fail(importer->cli, err, "%s of %s", doing, importer->label);
+    if (err == QUADHSM_OK) {
+        importer_add(importer, object, true);
     }
-    importer_add(importer, object, true);
-    return EXIT_DONE;
+    return err;
+}
+
+int importer_create(struct importer *importer, const struct attrlist *template, const char *doing)
+{
+    int err = create(importer, template);
+
+    return err == QUADHSM_OK ? EXIT_DONE
+                             : cli_fail(importer->cli, err, "%s of %s", doing, importer->label);
+}
+
+int importer_create_issuer(struct importer *importer, const struct attrlist *template)
+{
+    const struct bytes taken = attrlist_value(template, CKA_LABEL);
+    char id[2 * SUFFIX_ID_SIZE + 1], label[KEYFILE_NAME_ROOM + sizeof id];
+    struct attrlist other = {.count = 0};
+    int err = create(importer, template);
+
+    if (err == QUADHSM_EEXIST) {
+        cli_hex(attrlist_value(template, CKA_ID).base, SUFFIX_ID_SIZE, id, sizeof id);
+        (void)snprintf(label, sizeof label, "%.*s-%s", (int)taken.size, (const char *)taken.base,
+                       id);
+        attrlist_add_all(&other, template);
+        attrlist_replace(&other, CKA_LABEL, label, strlen(label));
+        err = create(importer, &other);
+    }
+    return err == QUADHSM_OK ? EXIT_DONE
+                             : cli_fail(importer->cli, err,
+                                        "importing an issuer's certificate of %s", importer->label);
+}
+
+/* Find the objects of a class that have an attribute, in the folder of @key. */
+static int find_beside(const struct importer *importer, const struct quadhsm_object *key,
+                       uint64_t object_class, uint64_t type, struct bytes value,
+                       struct objects *ret_found)
+{
+    struct attrlist query = {.count = 0};
+
+    attrlist_add_number(&query, CKA_CLASS, object_class);
+    attrlist_add_bytes(&query, type, value);
+    keyfind_add_folder(&query, key);
+    return keyfind_query_visible(importer->cli, importer->token, &query, importer->label,
+                                 ret_found);
+}
+
+static bool has_same(const struct quadhsm_object *one, const struct quadhsm_object *other,
+                     uint64_t type)
+{
+    return bytes_compare(attribute_bytes(one, type), attribute_bytes(other, type)) == 0;
+}
+
+/* Give @certificate the label of its key, if that is a version of the name of @version. */
+static int follow_key(const struct importer *importer, const struct quadhsm_object *version,
+                      const struct quadhsm_object *certificate)
+{
+    OBJECTS_SCOPED struct objects keys = {0};
+    OBJECT_SCOPED struct quadhsm_object *changed = NULL;
+    int status = find_beside(importer, version, CKO_PRIVATE_KEY, CKA_ID,
+                             attribute_bytes(certificate, CKA_ID), &keys);
+
+    if (keys.count == 1 && has_same(keys.list[0], version, CKA_QUADHSM_NAME) &&
+        keyfind_same_folder(version, certificate) &&
+        !has_same(keys.list[0], certificate, CKA_LABEL)) {
+        const struct bytes label = attribute_bytes(keys.list[0], CKA_LABEL);
+        const struct quadhsm_attribute change = quadhsm_bytes(CKA_LABEL, label.base, label.size);
+        int err = quadhsm_set_attributes(importer->token, certificate, &change, 1, &changed);
+
+        if (err != QUADHSM_OK) {
+            cli_notice(importer->cli, "warning: a certificate of %s lacks the label of its key: %s",
+                       importer->label, quadhsm_error_detail());
+        }
+    }
+    return status;
+}
+
+/* The others go first, for the rule unique-labels. */
+static int follow_keys(const struct importer *importer, const struct quadhsm_object *version)
+{
+    const struct bytes name = attribute_bytes(version, CKA_QUADHSM_NAME);
+    char retired[KEY_NAME_LABEL_ROOM];
+    const char *const labels[] = {importer->label, retired};
+    int status = EXIT_DONE;
+
+    (void)snprintf(retired, sizeof retired, "%.*s:v%" PRIu64, (int)name.size,
+                   (const char *)name.base, attribute_number(version, CKA_QUADHSM_VERSION, 0));
+    for (size_t at = 0; status == EXIT_DONE && at < sizeof labels / sizeof labels[0]; at++) {
+        OBJECTS_SCOPED struct objects found = {0};
+
+        status = find_beside(importer, version, CKO_CERTIFICATE, CKA_LABEL, text_bytes(labels[at]),
+                             &found);
+        for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
+            status = follow_key(importer, version, found.list[i]);
+        }
+    }
+    return status;
+}
+
+int importer_settle_certificates(const struct importer *importer,
+                                 const struct keyfile_certificate *certificate)
+{
+    OBJECTS_SCOPED struct objects keys = {0};
+    struct attrlist query = {.count = 0};
+    uint8_t hash[KEY_ID_SIZE];
+    int status;
+
+    attrlist_add_number(&query, CKA_CLASS, CKO_PRIVATE_KEY);
+    attrlist_add_text(&query, CKA_LABEL, importer->label);
+    keybounds_add_scope(importer->folder, &query);
+    status = keyfind_query_visible(importer->cli, importer->token, &query, importer->label, &keys);
+    for (size_t i = 0; status == EXIT_DONE && i < keys.count; i++) {
+        if (attribute_bytes(keys.list[i], CKA_QUADHSM_NAME).size > 0 &&
+            key_id(attribute_bytes(keys.list[i], CKA_PUBLIC_KEY_INFO), hash) == QH_OK &&
+            memcmp(hash, certificate->id, sizeof hash) == 0) {
+            status = follow_keys(importer, keys.list[i]);
+        }
+    }
+    return status;
 }
 
 /* Leave only the new objects that cannot be destroyed. The first failure ends the attempts, because

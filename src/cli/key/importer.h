@@ -62,6 +62,13 @@ int importer_warn_label(const struct importer *importer, const struct attrlist *
 void importer_add(struct importer *importer, struct quadhsm_object *object, bool made);
 /* Create an object and add it. @doing begins the error message, and the label follows. */
 int importer_create(struct importer *importer, const struct attrlist *template, const char *doing);
+/* The same for the certificate of an issuer. If the rule unique-labels refuses its label, the label
+ * gets the start of its CKA_ID as a suffix. */
+int importer_create_issuer(struct importer *importer, const struct attrlist *template);
+/* If @certificate is for the version of a name that has the label, relabel the stored certificates
+ * of that name: this version's get the label, and the others lose it. */
+int importer_settle_certificates(const struct importer *importer,
+                                 const struct keyfile_certificate *certificate);
 /* Print the objects. If @status is a failure, destroy the new ones first, and print only those that
  * remain, or nothing with --json. */
 void importer_report(struct importer *importer, int status);

@@ -281,7 +281,7 @@ static int list_versions(struct cli *cli, struct quadhsm_token *token, const cha
     }
     err = quadhsm_find_versions(token, keyfind_full_name(head, name), &keys.list, &keys.count);
     if (err == QUADHSM_OK) {
-        err = keypending_append(token, head, &keys);
+        err = keyfind_append_pending(token, head, &keys);
     }
     if (err != QUADHSM_OK) {
         return cli_fail(cli, err, "listing the versions of %s", name);

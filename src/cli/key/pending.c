@@ -1,13 +1,11 @@
-/* Makes a pending version, and promotes it with its certificates. See pending.h. */
+/* Makes a pending version, and promotes it. See pending.h. */
 #include "cli/key/pending.h"
 
 #include <inttypes.h>
-#include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
 #include "base/key_name.h"
-#include "base/number.h"
 #include "base/text.h"
 #include "cli/key/bounds.h"
 #include "cli/object/describe.h"
@@ -54,59 +52,6 @@ int keypending_check(struct cli *cli)
                ? output_misuse(&cli->output, "a version gets its purpose when it is made: give "
                                              "--purpose with --prepare")
                : EXIT_DONE;
-}
-
-/* ---- finding ---- */
-
-/* Find the secret or private keys of the versions of @head that also have @wanted. */
-static int find_keys(struct quadhsm_token *token, const struct quadhsm_object *head,
-                     struct quadhsm_attribute wanted, struct objects *ret_keys)
-{
-    const struct bytes own = attribute_bytes(head, CKA_QUADHSM_SERIES);
-    const struct bytes name = attribute_bytes(head, CKA_QUADHSM_NAME);
-    uint8_t series[KEY_NAME_SERIES_SIZE + 1] = {[KEY_NAME_SERIES_SIZE] = KEY_NAME_KEY};
-    const struct quadhsm_attribute query[] = {
-        quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size),
-        quadhsm_bytes(CKA_QUADHSM_SERIES, series, sizeof series), wanted};
-
-    if (own.size >= KEY_NAME_SERIES_SIZE) {
-        memcpy(series, own.base, KEY_NAME_SERIES_SIZE);
-    }
-    return quadhsm_find(token, query, 3, 0, &ret_keys->list, &ret_keys->count);
-}
-
-static int by_version(const void *left, const void *right)
-{
-    return number_compare(&(uint64_t){version_of(*(struct quadhsm_object *const *)left)},
-                          &(uint64_t){version_of(*(struct quadhsm_object *const *)right)});
-}
-
-int keypending_append(struct quadhsm_token *token, const struct quadhsm_object *head,
-                      struct objects *keys)
-{
-    OBJECTS_SCOPED struct objects found = {0};
-    struct quadhsm_object **list;
-    int err = QUADHSM_OK;
-
-    if (attribute_number(head, CKA_QUADHSM_HIGHEST_VERSION, 0) > version_of(head)) {
-        err = find_keys(token, head, quadhsm_flag(CKA_QUADHSM_PENDING, true), &found);
-    }
-    if (found.count == 0) {
-        return err;
-    }
-    list = reallocarray(keys->list, keys->count + found.count, sizeof(struct quadhsm_object *));
-    if (list == NULL) {
-        return QUADHSM_ENOMEM;
-    }
-    keys->list = list;
-    qsort(found.list, found.count, sizeof(struct quadhsm_object *), by_version);
-    for (size_t i = 0; i < found.count; i++) {
-        if (version_of(found.list[i]) > version_of(head)) {
-            keys->list[keys->count++] = found.list[i];
-            found.list[i] = NULL;
-        }
-    }
-    return QUADHSM_OK;
 }
 
 /* ---- the first step ---- */
@@ -172,93 +117,10 @@ int keypending_prepare(struct cli *cli, struct quadhsm_token *token,
                         " until you run `quadhsm key rotate %s --promote`",
                         spelling.full, version, version_of(head), spelling.full);
     /* The version is made, so a failure loses only the advice. */
-    if (keypending_append(token, head, &pending) == QUADHSM_OK && pending.count > 0) {
+    if (keyfind_append_pending(token, head, &pending) == QUADHSM_OK && pending.count > 0) {
         advise(cli, head, pending.list[pending.count - 1]);
     }
     return EXIT_DONE;
-}
-
-/* ---- certificates ---- */
-
-/* Read the key of a version, and the certificates that have its CKA_ID in its folder. */
-struct certified {
-    struct objects keys, certificates;
-};
-
-static void certified_close(struct certified *certified)
-{
-    quadhsm_objects_free(certified->keys.list, certified->keys.count);
-    quadhsm_objects_free(certified->certificates.list, certified->certificates.count);
-}
-
-static int find_certified(struct quadhsm_token *token, const struct quadhsm_object *head,
-                          uint64_t version, struct certified *found)
-{
-    struct attrlist query = {.count = 0};
-    int err = find_keys(token, head, quadhsm_number(CKA_QUADHSM_VERSION, version), &found->keys);
-
-    if (found->keys.count == 0 || !attrlist_class_is(found->keys.list[0], CKO_PRIVATE_KEY) ||
-        attribute_bytes(found->keys.list[0], CKA_ID).size == 0) {
-        return err;
-    }
-    attrlist_add_number(&query, CKA_CLASS, CKO_CERTIFICATE);
-    attrlist_add_bytes(&query, CKA_ID, attribute_bytes(found->keys.list[0], CKA_ID));
-    if (attribute_bytes(head, CKA_QUADHSM_FOLDER).size > 0) {
-        attrlist_add_bytes(&query, CKA_QUADHSM_FOLDER, attribute_bytes(head, CKA_QUADHSM_FOLDER));
-    }
-    return quadhsm_find(token, query.list, query.count, 0, &found->certificates.list,
-                        &found->certificates.count);
-}
-
-/* Give the label of their key to those of the certificates that have the label @former. */
-static int follow_key(struct quadhsm_token *token, const struct certified *found,
-                      struct bytes former)
-{
-    int err = QUADHSM_OK;
-
-    for (size_t i = 0; err == QUADHSM_OK && i < found->certificates.count; i++) {
-        const struct quadhsm_object *key = found->keys.list[0], *one = found->certificates.list[i];
-        const struct bytes label = attribute_bytes(key, CKA_LABEL);
-        const struct quadhsm_attribute change = quadhsm_bytes(CKA_LABEL, label.base, label.size);
-        OBJECT_SCOPED struct quadhsm_object *changed = NULL;
-
-        if (keyfind_same_folder(key, one) &&
-            bytes_compare(attribute_bytes(one, CKA_LABEL), former) == 0) {
-            err = quadhsm_set_attributes(token, one, &change, 1, &changed);
-        }
-    }
-    return err;
-}
-
-/* Programs that find a certificate by the key's label must get the one that fits. The old one goes
- * first, for the rule unique-labels. */
-static void move_certificates(const struct usekey *key, const struct quadhsm_object *head)
-{
-    SCOPED(certified_close) struct certified old = {.keys.count = 0};
-    SCOPED(certified_close) struct certified new = {.keys.count = 0};
-    const struct spelling spelling = spelling_of(head);
-    char pending[KEY_NAME_LABEL_ROOM] = "";
-    int err = find_certified(key->token, head, version_of(head), &new);
-
-    (void)text_append(pending, sizeof pending, "%s:v%" PRIu64, spelling.name, version_of(head));
-    if (err == QUADHSM_OK) {
-        err = find_certified(key->token, head, version_of(key->found.head), &old);
-    }
-    if (err == QUADHSM_OK && new.certificates.count > 0) {
-        err = follow_key(key->token, &old, attribute_bytes(new.keys.list[0], CKA_LABEL));
-    } else if (err == QUADHSM_OK && old.certificates.count > 0) {
-        cli_notice(key->cli, "the partition has a certificate only for the old version: import one "
-                             "for the new version with `quadhsm key import`");
-    }
-    if (err == QUADHSM_OK) {
-        err = follow_key(key->token, &new, text_bytes(pending));
-    }
-    if (err != QUADHSM_OK) {
-        cli_notice(key->cli,
-                   "warning: certificates may not have followed the labels of their keys (%s): "
-                   "check them with `quadhsm key list`, and import them again with the right label",
-                   quadhsm_error_message(err));
-    }
 }
 
 /* ---- the second step ---- */
@@ -276,7 +138,7 @@ static int choose_version(const struct usekey *key, uint64_t *ret_version)
         return EXIT_DONE;
     }
     if (key->found.head != NULL) {
-        err = keypending_append(key->token, key->found.head, &pending);
+        err = keyfind_append_pending(key->token, key->found.head, &pending);
     }
     if (err != QUADHSM_OK) {
         return cli_fail(key->cli, err, "listing the versions of %s", key->name);
@@ -291,11 +153,45 @@ static int choose_version(const struct usekey *key, uint64_t *ret_version)
     return EXIT_DONE;
 }
 
+/* Find the private key of the newest version. A failure loses only a warning. */
+static void find_newest(const struct usekey *key, struct objects *ret_keys)
+{
+    const struct bytes name = attribute_bytes(key->found.head, CKA_QUADHSM_NAME);
+    const struct attrlist *query =
+        ATTRLIST(quadhsm_number(CKA_CLASS, CKO_PRIVATE_KEY),
+                 quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size),
+                 quadhsm_number(CKA_QUADHSM_VERSION, version_of(key->found.head)));
+
+    if (quadhsm_find(key->token, query->list, query->count, 1, &ret_keys->list, &ret_keys->count) !=
+        QUADHSM_OK) {
+        *ret_keys = (struct objects){0};
+    }
+}
+
+/* The node leaves the label to the old certificate if the new version has none. */
+static void warn_of_certificate(const struct usekey *key, const struct quadhsm_object *old)
+{
+    OBJECTS_SCOPED struct objects found = {0};
+    struct attrlist query = {.count = 0};
+
+    attrlist_add_number(&query, CKA_CLASS, CKO_CERTIFICATE);
+    attrlist_add_bytes(&query, CKA_LABEL, attribute_bytes(old, CKA_LABEL));
+    attrlist_add_bytes(&query, CKA_ID, attribute_bytes(old, CKA_ID));
+    keyfind_add_folder(&query, old);
+    if (quadhsm_find(key->token, query.list, query.count, 1, &found.list, &found.count) ==
+            QUADHSM_OK &&
+        found.count > 0) {
+        cli_notice(key->cli, "warning: the label still has the certificate of the old version: "
+                             "import one for the new version with `quadhsm key import`");
+    }
+}
+
 int keypending_promote(const struct usekey *key, keypending_describe describe)
 {
     OBJECT_SCOPED struct quadhsm_object *head = NULL;
     Quadhsm__KeyPromote message;
     Quadhsm__Request request = MESSAGE_REQUEST(KEY_PROMOTE, key_promote, &message);
+    OBJECTS_SCOPED struct objects old = {0};
     struct spelling spelling;
     uint64_t version = 0;
     int status = choose_version(key, &version), err;
@@ -307,11 +203,14 @@ int keypending_promote(const struct usekey *key, keypending_describe describe)
     quadhsm__key_promote__init(&message);
     message.name = spelling.name;
     message.version = (uint32_t)version;
+    find_newest(key, &old);
     err = object_call_first(key->token, &request, &head);
     if (err != QUADHSM_OK) {
         return cli_fail(key->cli, err, "promoting %s", key->name);
     }
-    move_certificates(key, head);
+    if (old.count > 0) {
+        warn_of_certificate(key, old.list[0]);
+    }
     return output_result(&key->cli->output, describe(head), "%s has version %" PRIu64 " now; %s",
                          spelling.full, version,
                          attribute_number(head, CKA_QUADHSM_MIN_ENCRYPT_VERSION, 0) > 0

@@ -16,9 +16,4 @@ int keypending_prepare(struct cli *cli, struct quadhsm_token *token,
 /* Promote the version that @key means, or else the highest pending one of its name. */
 int keypending_promote(const struct usekey *key, keypending_describe describe);
 
-/* Append the secret or private key of each pending version of @head to @keys, the lowest first.
- * Returns a code of quadhsm.h, and reports nothing. */
-int keypending_append(struct quadhsm_token *token, const struct quadhsm_object *head,
-                      struct objects *keys);
-
 #endif

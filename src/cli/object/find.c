@@ -9,6 +9,7 @@
 #include "base/cryptoki.h"
 #include "base/explain.h"
 #include "base/key_name.h"
+#include "base/number.h"
 #include "base/text.h"
 #include "cli/object/describe.h"
 #include "client/api/resolve.h"
@@ -491,4 +492,62 @@ uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
                "its own; if it must not encrypt or sign, run `quadhsm key rotate %s`",
                newest, name, name);
     return newest;
+}
+
+/* ---- pending versions ---- */
+
+static uint64_t version_of(const struct quadhsm_object *object)
+{
+    return attribute_number(object, CKA_QUADHSM_VERSION, 0);
+}
+
+static int find_flagged(struct quadhsm_token *token, const struct quadhsm_object *head,
+                        struct objects *ret_keys)
+{
+    const struct bytes own = attribute_bytes(head, CKA_QUADHSM_SERIES);
+    const struct bytes name = attribute_bytes(head, CKA_QUADHSM_NAME);
+    uint8_t series[KEY_NAME_SERIES_SIZE + 1] = {[KEY_NAME_SERIES_SIZE] = KEY_NAME_KEY};
+    const struct quadhsm_attribute query[] = {
+        quadhsm_bytes(CKA_QUADHSM_NAME, name.base, name.size),
+        quadhsm_bytes(CKA_QUADHSM_SERIES, series, sizeof series),
+        quadhsm_flag(CKA_QUADHSM_PENDING, true)};
+
+    if (own.size >= KEY_NAME_SERIES_SIZE) {
+        memcpy(series, own.base, KEY_NAME_SERIES_SIZE);
+    }
+    return quadhsm_find(token, query, 3, 0, &ret_keys->list, &ret_keys->count);
+}
+
+static int by_version(const void *left, const void *right)
+{
+    return number_compare(&(uint64_t){version_of(*(struct quadhsm_object *const *)left)},
+                          &(uint64_t){version_of(*(struct quadhsm_object *const *)right)});
+}
+
+int keyfind_append_pending(struct quadhsm_token *token, const struct quadhsm_object *head,
+                           struct objects *keys)
+{
+    OBJECTS_SCOPED struct objects found = {0};
+    struct quadhsm_object **list;
+    int err = QUADHSM_OK;
+
+    if (attribute_number(head, CKA_QUADHSM_HIGHEST_VERSION, 0) > version_of(head)) {
+        err = find_flagged(token, head, &found);
+    }
+    if (found.count == 0) {
+        return err;
+    }
+    list = reallocarray(keys->list, keys->count + found.count, sizeof(struct quadhsm_object *));
+    if (list == NULL) {
+        return QUADHSM_ENOMEM;
+    }
+    keys->list = list;
+    qsort(found.list, found.count, sizeof(struct quadhsm_object *), by_version);
+    for (size_t i = 0; i < found.count; i++) {
+        if (version_of(found.list[i]) > version_of(head)) {
+            keys->list[keys->count++] = found.list[i];
+            found.list[i] = NULL;
+        }
+    }
+    return QUADHSM_OK;
 }

@@ -81,6 +81,11 @@ int keyfind_check_destroyable(struct cli *cli, const struct keyref_object *objec
 uint64_t keyfind_say_newest(struct cli *cli, struct quadhsm_token *token,
                             const struct keyref_set *set);
 
+/* Append the secret or private key of each pending version of @head to @keys, the lowest first.
+ * Returns a code of quadhsm.h, and reports nothing. */
+int keyfind_append_pending(struct quadhsm_token *token, const struct quadhsm_object *head,
+                           struct objects *keys);
+
 /* The description borrows from @object. */
 void keyfind_describe(const struct quadhsm_object *object, struct keyref_object *ret_object);
 

@@ -2,6 +2,7 @@
 #include "cli/object/returned.h"
 
 #include <inttypes.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "base/cryptoki.h"
@@ -70,10 +71,34 @@ static void note_newest(struct returned *returned, const Quadhsm__KeptInfo *info
     }
 }
 
+/* A version that signs under the label NAME:vN is pending, unless the name has a later one. */
+static void note_highest(struct returned *returned, const Quadhsm__KeptInfo *info)
+{
+    const char *name = (const char *)info->key_name.data;
+    const json_int_t version = info->version;
+    char retired[KEY_NAME_LABEL_ROOM];
+    bool signs_aside;
+
+    if (!key_name_valid(wire_span(info->key_name)) || info->part != KEY_NAME_KEY) {
+        return;
+    }
+    (void)snprintf(retired, sizeof retired, "%.*s:v%" PRIu32, (int)info->key_name.len, name,
+                   info->version);
+    signs_aside =
+        info->usable == QUADHSM__USABLE__USABLE_FULLY && strcmp(info->label, retired) == 0;
+    returned->highest = returned->highest != NULL ? returned->highest : json_object();
+    if (version >
+        llabs(json_integer_value(json_object_getn(returned->highest, name, info->key_name.len)))) {
+        (void)json_object_setn_new(returned->highest, name, info->key_name.len,
+                                   json_integer(signs_aside ? -version : version));
+    }
+}
+
 /* A public half is no news beside its private half. */
 void returned_add(struct returned *returned, const Quadhsm__KeptInfo *info)
 {
     note_newest(returned, info);
+    note_highest(returned, info);
     if (info->object_class != CKO_PRIVATE_KEY && info->object_class != CKO_SECRET_KEY) {
         return;
     }
@@ -114,6 +139,7 @@ void returned_add_shared(struct returned *returned, const Quadhsm__KeptInfoList 
 void returned_close(struct returned *returned)
 {
     json_decref(returned->headless);
+    json_decref(returned->highest);
     json_decref(returned->shared);
     json_decref(returned->usable);
     json_decref(returned->renamed);
@@ -158,6 +184,25 @@ static void say_headless(const struct returned *returned, const struct output *o
     }
 }
 
+static void say_pending(const struct returned *returned, const struct output *output)
+{
+    size_t count = 0;
+
+    for (void *at = json_object_iter(returned->highest); at != NULL;
+         at = json_object_iter_next(returned->highest, at)) {
+        const json_int_t version = -json_integer_value(json_object_iter_value(at));
+
+        if (version > 0 && count++ < RETURNED_SAID_MAX) {
+            output_say(output,
+                       "%s:v%lld is not the newest version. If `quadhsm key versions` shows it as "
+                       "pending, it may have been promoted after a backup: then promote it again, "
+                       "and do not destroy it",
+                       json_object_iter_key(at), version);
+        }
+    }
+    say_rest(output, count, "perhaps pending");
+}
+
 void returned_say(const struct returned *returned, const struct output *output)
 {
     for (size_t i = 0; i < returned->usable_count && i < RETURNED_SAID_MAX; i++) {
@@ -173,6 +218,7 @@ void returned_say(const struct returned *returned, const struct output *output)
         output_say(output,
                    "if you have run `quadhsm key restrict` on the name meanwhile, repeat that now");
     }
+    say_pending(returned, output);
     say_headless(returned, output);
     say_rest(output, json_object_size(returned->headless), "without the newest version");
     for (size_t i = 0; i < json_array_size(returned->shared) && i < RETURNED_SAID_MAX; i++) {

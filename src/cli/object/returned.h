@@ -11,6 +11,7 @@
 struct returned { /* all zero at first */
     json_t *usable, *renamed, *shared;
     json_t *headless; /* the newest number of each name that is back without this version */
+    json_t *highest;  /* the highest number of each name; negative: it seems to be pending */
     uint64_t usable_count, renamed_count, unusable_count;
     bool has_version;
 };

@@ -54,6 +54,7 @@ static QH_RESULT read_versions(struct search *search)
     struct objects *versions = &search->versions[search->source];
     const struct usekey *key = search->key;
     OBJECT_SCOPED struct quadhsm_object *fresh = NULL;
+    OBJECT_SCOPED struct quadhsm_object *head = NULL;
     char text[KEYREF_NAME_ROOM];
     struct bytes name;
     int err;
@@ -73,9 +74,15 @@ static QH_RESULT read_versions(struct search *search)
     if (search->source == SOURCE_GIVEN || name.size == 0) {
         return QH_OK;
     }
-    err = quadhsm_find_versions(key->token,
-                                keyfind_full_name(fresh != NULL ? fresh : key->object, text),
-                                &versions->list, &versions->count);
+    (void)keyfind_full_name(fresh != NULL ? fresh : key->object, text);
+    err = quadhsm_find_name(key->token, text, &head);
+    if (err == QUADHSM_OK) {
+        err = quadhsm_find_versions(key->token, text, &versions->list, &versions->count);
+    }
+    /* A pending version from a backup may have been promoted since, and have encrypted data. */
+    if (err == QUADHSM_OK) {
+        err = keyfind_append_pending(key->token, head, versions);
+    }
     return err == QUADHSM_ENOTFOUND ? QH_OK : (enum qh_err)err;
 }
 

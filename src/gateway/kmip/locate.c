@@ -99,6 +99,11 @@ static bool consider(struct search *search, const struct quadhsm_object *object)
 {
     struct item *item = search->item;
 
+    /* Clients take the last key of a list for the present one. */
+    if (quadhsm_object_flag(object, QUADHSM_CKA_PENDING) &&
+        attrs_find(&item->given, KMIP_UNIQUE_IDENTIFIER) == NULL) {
+        return true;
+    }
     return !managed_read(&item->managed, object, item->now_s) ||
            (!item->managed.is_incomplete &&
             (!matches(&item->given, &item->managed.attrs) ||
