@@ -40,9 +40,9 @@ static void leave_out(struct object *object, CK_ATTRIBUTE_TYPE type,
 }
 
 static QH_RESULT add_censored(struct found_pack *pack, const struct object_context *context,
-                              const struct object *object, const struct view_object *found)
+                              struct key_shown shown, const struct view_object *found)
 {
-    struct key_shown shown = object_context_show(context, object);
+    const struct object *object = &shown.object;
     struct attribute room[ATTRIBUTES_MAX], common_room[ATTRIBUTES_MAX];
     struct object common;
 
@@ -73,7 +73,7 @@ static QH_RESULT add_shown(struct found_pack *pack, struct request *request,
     }
     if (err == QH_OK) {
         pack->has_value = true;
-        err = add_censored(pack, context, opened, found);
+        err = add_censored(pack, context, object_context_show(context, opened), found);
     }
     return err;
 }
@@ -89,6 +89,8 @@ QH_RESULT found_pack_add(struct found_pack *pack, struct request *request,
     }
     err = view_origin_apply(request->node->view, context->partition->id, found->object, &marked);
     return err == QH_OK
-               ? add_censored(pack, context, marked != NULL ? marked : found->object, found)
+               ? add_censored(pack, context,
+                              object_context_show(context, marked != NULL ? marked : found->object),
+                              found)
                : err;
 }
