@@ -322,13 +322,17 @@ START_TEST(only_the_faulty_call_of_a_queue_fails)
 }
 END_TEST
 
-/* The first calls fill the window, and outlast the others. */
+/* The first calls fill the window, and outlast the others. They would leave it if they met a
+ * connection that the client still takes for open. */
 START_TEST(a_queue_does_not_blame_its_caller_for_an_outage)
 {
     struct quadhsm_queue *queue;
 
     for (unsigned i = 0; i < PEERS; i++) {
         peer_kill(peers[i]);
+    }
+    for (unsigned i = 0; i < PEERS; i++) {
+        WAIT_UNTIL(probed(names[i], QUADHSM_UNREACHABLE));
     }
     ck_assert_int_eq(quadhsm_queue_open(token, 2 * (size_t)ITEMS, &queue), QUADHSM_OK);
     submit(queue, ITEMS, QUADHSM_CALL_TIMEOUT_MAX_MS);
