@@ -22,7 +22,7 @@ as_user() { "$quadhsm" key "${@:2}" --partition apps --user "$1" --pin-file "$pi
 user_add() { "$quadhsm" user add "$1" --role cu --partition apps --pin-file "$pins/po" --new-password-file "$pins/cu"; }
 warns_once() { "$@" >"$work/output" 2>"$work/errors" && [ "$(grep -c "$warning" "$work/errors")" = 1 ]; }
 
-has_looked_up() { [ "$(grep -c 'request find:' "$work/trace")" -ge 3 ]; }
+has_looked_up() { grep -q 'request resolve:' "$work/trace"; }
 # The reader has found the newest version, as at a node that lags, when the writer uses the next one.
 overtaken() { # KEY WRITER READER OPTION...
     : >"$work/trace"

@@ -162,7 +162,7 @@ done
 check "the name object is still found by its label" as_user cora key show token:versions
 run as_user cora key public token.restored --out "$work/token-aside.pem"
 check "the other name has the backup's key" cmp "$work/token.pem" "$work/token-aside.pem"
-check "the list keeps the two names apart" prints "token.restored:v2 and 1 more$" as_user cora key list
+check "the list keeps the two names apart" prints "token.restored:v2 and 1 more  " as_user cora key list
 run as_user cora key destroy token --yes
 check_refused "two destroyed names of one spelling are not purged" 1 "a name with 2 versions" as_user paula key purge token --yes
 check_refused "a zeroize of the destroyed name spares the keys that are back" 1 "in use again as token.restored" \
