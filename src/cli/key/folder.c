@@ -1,7 +1,7 @@
 /* `quadhsm key set --folder` puts existing objects into a folder. */
 #include "cli/key/commands.h"
 
-#include <string.h>
+#include <stdio.h>
 
 #include "base/cryptoki.h"
 #include "base/text.h"
@@ -28,19 +28,21 @@ static const char *obstacle_of(const struct quadhsm_object *object, const char *
     return NULL;
 }
 
-/* A repeated command finds the key in its folder, and those with its label in other folders. With
- * an older node, it learns only the folder. */
-static bool was_moved(const struct usekey *key, const char *folder)
+/* The text means only keys outside the folders, because a move is for good. A repeated command
+ * finds none there. */
+static int look_in_folder(const struct usekey *key, const char *folder, bool *ret_found)
 {
-    bool has_moved = key->found.count == 0 && strcmp(key->found.set.elsewhere, folder) == 0;
+    SCOPED(keyfind_close) struct keyfind found = {.count = 0};
+    MEMORY_SCOPED char *text = NULL;
+    int status;
 
-    for (size_t i = 0; key->found.set.straddles && i < key->found.count; i++) {
-        if (attribute_bytes(key->found.objects[i], CKA_QUADHSM_FOLDER).size == 0) {
-            return false;
-        }
-        has_moved = has_moved || is_in(key->found.objects[i], folder);
+    if (asprintf(&text, "%s/%s", folder, key->name) < 0) {
+        text = NULL;
+        return cli_fail(key->cli, QUADHSM_ENOMEM, "setting the folder of %s", key->name);
     }
-    return has_moved;
+    status = keyfind_open_unchecked(key->cli, key->token, text, KEYFIND_DESTROY, &found);
+    *ret_found = status == EXIT_DONE && found.count > 0 && is_in(found.objects[0], folder);
+    return status;
 }
 
 /* All objects are checked first, so that the halves of a pair do not end in different folders. */
@@ -118,17 +120,19 @@ int keyfolder_run(struct cli *cli)
 {
     const char *folder = options_text(&cli->options, "folder");
     SCOPED(usekey_close) struct usekey key = {.cli = NULL};
+    bool was_moved = false;
     int status = keybounds_check(cli);
 
     if (status == EXIT_DONE) {
-        status = usekey_open_parts(cli, &key);
+        status = usekey_open_strictly(cli, &key);
     }
     if (status == EXIT_DONE) {
         status = keybounds_require(cli);
     }
-    if (status == EXIT_DONE && was_moved(&key, folder)) {
-        key.found.count = 0;
-    } else if (status == EXIT_DONE) {
+    if (status == EXIT_DONE && key.found.count == 0) {
+        status = look_in_folder(&key, folder, &was_moved);
+    }
+    if (status == EXIT_DONE && !was_moved) {
         status = check_all(&key, folder);
     }
     return status == EXIT_DONE ? change_all(&key, folder) : status;
