@@ -9,7 +9,6 @@
 #include "base/cryptoki.h"
 #include "base/text.h"
 #include "client/api/functions.h"
-#include "client/api/resolve.h"
 #include "client/api/token.h"
 #include "client/cluster/handle.h"
 #include "client/core/error.h"
@@ -223,59 +222,6 @@ int impl_quadhsm_find(struct quadhsm_token *token, const struct quadhsm_attribut
                                        QUADHSM__CONFIRM__CONFIRM_USUAL, &found.list, &found.count);
 
     return end_find(err, &found, ret_list, ret_count);
-}
-
-static int fail_several(const struct resolve_answer *answer, uint64_t object_class,
-                        const char *label)
-{
-    char names[ERROR_DETAIL_ROOM / 2] = "";
-    struct keyref_object object;
-    bool has_folders = false;
-
-    for (size_t i = 0; i < answer->count; i++) {
-        resolve_describe_object(answer->list[i], &object);
-        has_folders = has_folders || object.folder.size > 0;
-        if (object.label.size > 0) {
-            (void)text_join(names, sizeof names, ", ", "%.*s%s%.*s", (int)object.folder.size,
-                            object.folder.size > 0 ? (const char *)object.folder.base : "",
-                            object.folder.size > 0 ? "/" : "", (int)object.label.size,
-                            (const char *)object.label.base);
-        }
-    }
-    error_set_detail("more than one %s has the label \"%s\"%s%s", cryptoki_class_noun(object_class),
-                     label, has_folders ? ": " : "", has_folders ? names : "");
-    return QUADHSM_EINVAL;
-}
-
-/* Only a search takes an empty label, and knows the user before the login. */
-int impl_quadhsm_find_key(struct quadhsm_token *token, uint64_t object_class, const char *label,
-                          struct quadhsm_object **ret_object)
-{
-    const struct quadhsm_attribute wanted[] = {quadhsm_number(QUADHSM_CKA_CLASS, object_class),
-                                               quadhsm_text(QUADHSM_CKA_LABEL, label)};
-    const struct resolve_question question = {.text = text_bytes(label),
-                                              .as = QUADHSM__RESOLVE_AS__RESOLVE_AS_LABEL,
-                                              .object_class = &wanted[0]};
-    SCOPED(resolve_answer_close) struct resolve_answer answer = {.list = NULL};
-    int error = label[0] != '\0' && quadhsm_token_role(token) != QUADHSM_ROLE_NONE
-                    ? resolve_call(token, question, &answer)
-                    : quadhsm_find(token, wanted, 2, 2, &answer.list, &answer.count);
-
-    if (error != QUADHSM_OK) {
-        return error;
-    }
-    if (answer.count > 1 || answer.more) {
-        return fail_several(&answer, object_class, label);
-    }
-    if (answer.count == 1) {
-        *ret_object = answer.list[--answer.count];
-        return QUADHSM_OK;
-    }
-    error_set_detail("no %s has the label \"%s\"%s", cryptoki_class_noun(object_class), label,
-                     quadhsm_token_role(token) == QUADHSM_ROLE_NONE
-                         ? "; most keys are seen only after a login"
-                         : "");
-    return QUADHSM_ENOTFOUND;
 }
 
 int impl_quadhsm_find_page(struct quadhsm_token *token, const struct quadhsm_attribute *attributes,
