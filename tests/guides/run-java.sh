@@ -88,6 +88,6 @@ steady_say "Java TLS server, an RSA and a P-256 handshake each"
 check "handshakes wait while both nodes are gone, and go on" steady_outlives_both serves_both
 steady_say "Java TLS server, both nodes gone"
 check "with the line in java.security, keytool needs no provider" needs_no_provider_option
-check "destroying an alias says that its private key stays" prints 'private key stays.*destroy 6563' quadhsm key destroy ec --yes
+check "destroying an alias says that its private key stays" prints 'private key stays.*destroy (own/)?6563' quadhsm key destroy ec --yes
 guide_close
 finish
