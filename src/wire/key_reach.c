@@ -32,7 +32,7 @@ enum key_reach_step key_reach_step_of(struct bytes own_folder, struct key_reach_
 void key_reach_offer(struct key_reach *reach, struct key_reach_object object)
 {
     enum key_reach_step step = object.right == KEY_REACH_SHARED
-                                   ? KEY_REACH_OTHER
+                                   ? KEY_REACH_NONE
                                    : key_reach_step_of(reach->own_folder, object);
 
     if (step > reach->of_all) {
@@ -46,8 +46,14 @@ void key_reach_offer(struct key_reach *reach, struct key_reach_object object)
 bool key_reach_takes(const struct key_reach *reach, struct key_reach_object object)
 {
     enum key_reach_step step = key_reach_step_of(reach->own_folder, object);
+    enum key_reach_step nearest = object.is_key ? reach->of_keys : reach->of_all;
 
-    return step != KEY_REACH_NONE && step >= (object.is_key ? reach->of_keys : reach->of_all);
+    /* An object that needs no right yields to a match in any folder. It stays beside a match
+     * outside all folders, whose public half or certificate it may be. */
+    if (object.right == KEY_REACH_SHARED && nearest == KEY_REACH_OTHER) {
+        return false;
+    }
+    return step != KEY_REACH_NONE && step >= nearest;
 }
 
 bool key_reach_is_settled(const struct key_reach *reach)
