@@ -4,6 +4,7 @@
 #include "hsm/named_return.h"
 #include "node/request/node.h"
 #include "node/view/view_named.h"
+#include "wire/key_reach.h"
 
 static bool is_same(struct bytes one, struct bytes other)
 {
@@ -55,6 +56,23 @@ static bool admit(void *data, const struct object *object)
     return versions->admits == NULL || versions->admits(versions->data, object);
 }
 
+/* Replace @label in the template by the folder that it spells, or by nothing. */
+static void take_label(struct find_versions *versions, struct attribute *label,
+                       const struct attribute *room, struct attributes *template)
+{
+    const struct key_rights_target target = key_reach_split(label->value);
+
+    if (versions->is_spelled) {
+        versions->label = target.text;
+        *label = (struct attribute){CKA_QUADHSM_FOLDER, target.folder};
+        return;
+    }
+    versions->may_spell =
+        target.folder.size > 0 && template_find(*template, CKA_QUADHSM_FOLDER) == NULL;
+    versions->label = label->value;
+    *label = room[--template->count];
+}
+
 void find_versions_read(struct find_versions *versions, struct attribute *room,
                         struct attributes *template)
 {
@@ -65,8 +83,7 @@ void find_versions_read(struct find_versions *versions, struct attribute *room,
     versions->hides_pending = template_find(*template, CKA_QUADHSM_SERIES) != NULL &&
                               template_find(*template, CKA_QUADHSM_PENDING) == NULL;
     if (versions->by_former_label && label != NULL) {
-        versions->label = label->value;
-        room[label - room] = room[--template->count];
+        take_label(versions, &room[label - room], room, template);
     }
 }
 
@@ -84,9 +101,11 @@ void find_versions_attach(struct find_versions *versions, const struct object_co
 
 bool find_versions_try_former(struct find_versions *versions)
 {
-    if (!versions->has_id_and_label || versions->by_former_label) {
+    if (!versions->has_id_and_label || (versions->by_former_label && !versions->may_spell)) {
         return false;
     }
+    versions->is_spelled = versions->may_spell;
+    versions->may_spell = false;
     versions->by_former_label = true;
     return true;
 }

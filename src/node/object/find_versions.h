@@ -2,7 +2,8 @@
  *
  * After a fork, libp11 and pkcs11-provider search for their key again, by its CKA_ID and the label
  * that it had. A rotation may have changed that label. If such a search finds nothing, it is
- * therefore repeated for the versions with this id that have had the label.
+ * therefore repeated for the versions with this id that have had the label. If that also finds
+ * nothing, a label FOLDER/LABEL is split for a last search.
  *
  * A search by series lists the versions of a name, and its callers take the last one for the
  * newest. It leaves pending versions out, unless it asks for CKA_QUADHSM_PENDING.
@@ -17,6 +18,7 @@
 /* Zeroed at first, and kept over the slices of one page. */
 struct find_versions {
     bool has_id_and_label, by_former_label;
+    bool may_spell, is_spelled; /* The next search splits the label, or this one does. */
     /* The others are valid for one slice. */
     const struct object_context *context;
     bool hides_pending;

@@ -147,11 +147,14 @@ static void find_on(struct request *request, const struct slice *slice)
     bool done = false;
     enum qh_err err = find_slice(request, find, slice, &done);
 
-    if (err == QH_OK && done && find->count == 0 && request->message->find->after.len == 0 &&
-        find_versions_try_former(&find->versions)) {
-        find->exact_filter = find->filter;
+    while (err == QH_OK && done && find->count == 0 && request->message->find->after.len == 0 &&
+           find_versions_try_former(&find->versions)) {
+        if (!find->versions.is_spelled) {
+            find->exact_filter = find->filter;
+        }
         find->filter = (struct find_filter){.request = NULL};
         find->from_start = true;
+        done = false;
         err = find_slice(request, find, slice, &done);
     }
     if (err == QH_OK && !done) {
