@@ -215,6 +215,24 @@ static bool relabels_newest(const Quadhsm__AuditEvent *event)
     return before.version == 0;
 }
 
+static void note_link(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
+{
+    struct audit_link *link;
+
+    if (strcmp(event->operation, "replace") != 0 || event->n_objects < 2 ||
+        event->objects[0]->object.len != OBJECT_ID_SIZE ||
+        event->objects[1]->object.len != OBJECT_ID_SIZE) {
+        return;
+    }
+    if (!ARRAY_GROW(keys->links, keys->link_count)) {
+        keys->err = QH_ENOMEM;
+        return;
+    }
+    link = &keys->links[keys->link_count++];
+    memcpy(link->old, event->objects[0]->object.data, OBJECT_ID_SIZE);
+    memcpy(link->successor, event->objects[1]->object.data, OBJECT_ID_SIZE);
+}
+
 void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
 {
     struct keyref_object object;
@@ -253,8 +271,20 @@ void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event)
          i++) {
         note_id(keys, &keys->ids, event->objects[i]->object);
     }
+    note_link(keys, event);
     if (event->approval.len > 0 && audit_keys_have(keys, event)) {
         note_id(keys, &keys->ids, event->approval);
+    }
+}
+
+static void note_with_replaced(struct audit_keys *keys, ProtobufCBinaryData id)
+{
+    note_id(keys, &keys->ids, id);
+    for (size_t i = keys->link_count; id.len == OBJECT_ID_SIZE && i-- > 0;) {
+        if (memcmp(keys->links[i].successor, id.data, OBJECT_ID_SIZE) == 0) {
+            id.data = keys->links[i].old;
+            note_id(keys, &keys->ids, id);
+        }
     }
 }
 
@@ -262,7 +292,7 @@ void audit_keys_add(struct audit_keys *keys, const Quadhsm__ObjectList *list)
 {
     for (size_t i = 0; i < list->n_objects; i++) {
         if (list->objects[i]->ref != NULL) {
-            note_id(keys, &keys->ids, list->objects[i]->ref->id);
+            note_with_replaced(keys, list->objects[i]->ref->id);
         }
     }
 }
@@ -331,7 +361,9 @@ void audit_keys_close(struct audit_keys *keys)
     free(keys->ids.list);
     free(keys->others.list);
     free(keys->names);
+    free(keys->links);
     keys->ids = keys->others = (struct audit_ids){0};
     keys->names = NULL;
-    keys->name_count = 0;
+    keys->links = NULL;
+    keys->name_count = keys->link_count = 0;
 }

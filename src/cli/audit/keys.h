@@ -12,6 +12,10 @@ struct audit_ids { /* sorted */
     size_t count;
 };
 
+struct audit_link { /* of Re-key */
+    uint8_t old[OBJECT_ID_SIZE], successor[OBJECT_ID_SIZE];
+};
+
 struct audit_keys { /* all zero at first, except @ref */
     struct keyref ref;
     struct audit_ids ids;    /* of the objects and of their approvals */
@@ -22,12 +26,15 @@ struct audit_keys { /* all zero at first, except @ref */
     /* The version whose parts the text means as an id. 0: none is known. */
     char version_name[KEY_NAME_SIZE_MAX + 1];
     uint32_t version;
+    struct audit_link *links; /* of all keys, oldest first */
+    size_t link_count;
     bool relabelled; /* An object got the text as its label later. */
     enum qh_err err; /* QH_ENOMEM if an object could not be noted */
 };
 
 void audit_keys_learn(struct audit_keys *keys, const Quadhsm__AuditEvent *event);
-/* Also count the objects of an answer to audit_resolve. */
+/* Also count the objects of an answer to audit_resolve, and the keys that they have replaced. Call
+ * this after audit_keys_learn() has seen the trail. */
 void audit_keys_add(struct audit_keys *keys, const Quadhsm__ObjectList *list);
 /* May events that were learnt before the label led to a name tell more? */
 bool audit_keys_found_name(const struct audit_keys *keys);

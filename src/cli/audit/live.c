@@ -39,6 +39,7 @@ static int resolve_key(struct cli *cli, struct audit_keys *keys)
 
     if (err == QH_OK) {
         audit_keys_add(keys, answer->objects);
+        err = keys->err;
     }
     return err == QH_OK || err == QH_EUNSUPPORTED ? EXIT_DONE
                                                   : cli_fail(cli, (int)err, "looking for the key");
@@ -53,10 +54,10 @@ int audit_live_open(struct audit_live *live, struct cli *cli, struct audit_filte
     status = audit_source_open(
         cli, audit_filter_wants_usage(filter) ? AUDIT_NEED_USES : AUDIT_NEED_TRAIL, &live->source);
     if (status == EXIT_DONE && filter->key != NULL) {
-        status = resolve_key(cli, &filter->keys);
+        status = learn_keys(live);
     }
     if (status == EXIT_DONE && filter->key != NULL) {
-        status = learn_keys(live);
+        status = resolve_key(cli, &filter->keys);
     }
     /* A label leads to an id, that id to a name, and the name to further ids. */
     for (size_t names = SIZE_MAX; status == EXIT_DONE && names != filter->keys.name_count &&
