@@ -175,7 +175,8 @@ static bool needs_sentence(const Quadhsm__AuditEvent *event)
            strchr(event->details, '"') == NULL;
 }
 
-/* Write the label as commands take it, and the name unless the label begins with it. */
+/* Write the label as commands take it, and the name unless the label begins with it. An object
+ * that has a folder but no label appears as its id. */
 static void describe_object(const Quadhsm__AuditObject *object, char ret_text[OBJECT_ROOM])
 {
     const size_t size = object->name.len;
@@ -185,6 +186,10 @@ static void describe_object(const Quadhsm__AuditObject *object, char ret_text[OB
         (object->label.len >= size && memcmp(object->label.data, object->name.data, size) == 0 &&
          (object->label.len == size || object->label.data[size] == ':'));
 
+    if (object->label.len == 0 && object->folder.len > 0 && object->object.len == OBJECT_ID_SIZE) {
+        cli_hex(object->object.data, object->object.len, ret_text, OBJECT_ROOM);
+        return;
+    }
     output_safe((const char *)object->label.data, object->label.len, label, sizeof label);
     output_safe((const char *)object->folder.data, object->folder.len, folder, sizeof folder);
     output_safe((const char *)object->name.data, size, name, sizeof name);

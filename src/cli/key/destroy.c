@@ -117,7 +117,10 @@ static int destroy_one(struct destroying *destroying, const struct keyref_object
     if (*ret_err != QUADHSM_OK) {
         return cli_fail(cli, *ret_err, "destroying %s key %s", info.type, info.label);
     }
-    if (!keyref_is_head(object)) {
+    if (info.label[0] == '\0') {
+        output_say(&cli->output, "%s %s%s is destroyed", info.type,
+                   destroying->has_key ? "key " : "", info.handle);
+    } else if (!keyref_is_head(object)) {
         output_say(&cli->output, "%s %s%s%s%s is destroyed", info.type,
                    destroying->has_key ? "key " : "", KEYINFO_WITH_FOLDER(info, label));
     }

@@ -146,12 +146,13 @@ static int restrict_remaining(struct restricting *restricting, bool *ret_done)
 static int say_restricted(const struct restricting *restricting)
 {
     const struct usekey *key = &restricting->key;
+    char folder[KEYINFO_TEXT_ROOM + 1];
 
     return output_result(&key->cli->output,
                          json_pack("{s:o, s:s, s:O, s:O}", "key", cli_json_text(key->name),
                                    "result", "unextractable", "changed", restricting->changed,
                                    "twins", restricting->twins),
-                         "%s %s unextractable%s", key->name,
+                         "%s%s %s unextractable%s", usekey_folder_prefix(key, folder), key->name,
                          json_array_size(restricting->changed) > 0 ? "is now" : "was already",
                          restricting->whole_name   ? ", with all its versions"
                          : key->found.head != NULL ? "; other versions of its name are not changed"

@@ -17,11 +17,13 @@ const struct option_spec keystate_tag_options[] = {
     OPT_END,
 };
 
-static int say_changed(struct cli *cli, const char *key, const char *word)
+static int say_changed(const struct usekey *key, const char *word)
 {
-    return output_result(&cli->output,
-                         json_pack("{s:o, s:s}", "key", cli_json_text(key), "result", word),
-                         "%s is %s", key, word);
+    char folder[KEYINFO_TEXT_ROOM + 1];
+
+    return output_result(&key->cli->output,
+                         json_pack("{s:o, s:s}", "key", cli_json_text(key->name), "result", word),
+                         "%s%s is %s", usekey_folder_prefix(key, folder), key->name, word);
 }
 
 static int change_object(const struct usekey *key, const struct quadhsm_object *object,
@@ -154,7 +156,7 @@ static int set_disabled(struct cli *cli, bool disabled)
                         "`quadhsm key list`");
     }
     if (status == EXIT_DONE) {
-        status = say_changed(cli, key.name, disabled ? "disabled" : "enabled");
+        status = say_changed(&key, disabled ? "disabled" : "enabled");
     }
     return status;
 }
@@ -187,7 +189,7 @@ static int change_state(struct usekey *key, uint64_t state)
     if (status == EXIT_DONE) {
         status = change_key(key, CKA_QUADHSM_STATE, state);
     }
-    return status == EXIT_DONE ? say_changed(key->cli, key->name, key_name_state(state)) : status;
+    return status == EXIT_DONE ? say_changed(key, key_name_state(state)) : status;
 }
 
 int keystate_run_state(struct cli *cli)

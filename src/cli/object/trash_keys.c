@@ -51,9 +51,10 @@ static json_t *key_json(const Quadhsm__KeptInfo *info)
 static void cell_label(struct table *table, const json_t *row)
 {
     const char *folder = json_string_value(json_object_get(row, "folder"));
+    const char *label = json_string_value(json_object_get(row, "label"));
 
     table_cell(table, STYLE_BOLD, "%s%s%s", folder != NULL ? folder : "", folder != NULL ? "/" : "",
-               json_string_value(json_object_get(row, "label")));
+               folder != NULL && label[0] == '\0' ? "(no label)" : label);
 }
 
 /* A name object has no CKA_ID, so its row shows the id of the name. */

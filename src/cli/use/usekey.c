@@ -283,6 +283,22 @@ static int read_rules(struct usekey *key, struct allowed *ret_rules)
     return EXIT_DONE;
 }
 
+const char *usekey_folder_prefix(const struct usekey *key, char ret_text[KEYINFO_TEXT_ROOM + 1])
+{
+    const struct quadhsm_object *object = key->found.head != NULL ? key->found.head : key->first;
+    struct keyinfo info = {.folder = ""};
+
+    if (object != NULL) {
+        keyinfo_of(object, &info);
+    }
+    (void)snprintf(ret_text, KEYINFO_TEXT_ROOM + 1, "%s/", info.folder);
+    if (info.folder[0] == '\0' || strncmp(key->name, ret_text, strlen(ret_text)) == 0 ||
+        strspn(key->name, "0123456789abcdefABCDEF") == 2 * (size_t)QUADHSM_OBJECT_ID_SIZE) {
+        ret_text[0] = '\0';
+    }
+    return ret_text;
+}
+
 bool usekey_has_version_suffix(const struct usekey *key)
 {
     struct keyref given;

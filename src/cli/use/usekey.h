@@ -54,6 +54,10 @@ int usekey_fail_ambiguous(const struct usekey *key, enum qh_err err, const char 
 int usekey_filter(struct cli *cli, CK_FLAGS use, unsigned flags,
                   int (*act)(struct usekey *key, struct data_in *in, struct data_out *out));
 
+/* The folder that answers write before key->name, with its slash. It is empty if the text has the
+ * folder already or may be an object id. Returns @ret_text. */
+const char *usekey_folder_prefix(const struct usekey *key, char ret_text[KEYINFO_TEXT_ROOM + 1]);
+
 /* Has the user written NAME:vN, which stands for no other version? */
 bool usekey_has_version_suffix(const struct usekey *key);
 /* The SubjectPublicKeyInfo, which the key owns. */
