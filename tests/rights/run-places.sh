@@ -70,6 +70,10 @@ check "a wrapping key goes into the folder of its label" prints 'red/wk is made'
     key wrapping-key --label red/wk --bits 2048 --out "$work/wk.pem"
 check "where the folder's user finds it" prints 'was there already' key wrapping-key --label wk --user red --out "$work/own.pem"
 check "and the owner again" prints 'was there already' key wrapping-key --label red/wk --out "$work/again.pem"
+check "another new label keeps its slash, with a warning" prints 'give --folder red --label logs' \
+    key generate --type aes:256 --label red/logs
+check "so the folder's user lacks that key" prints_no logs key list --user red
+check "there is no warning without such a folder" prints_no warning key generate --type aes:256 --label var/logs
 run by_release key wrapping-key --label site/2026 --bits 2048 --out "$work/literal.pem"
 check "an existing label with a slash stays what it is" prints 'was there already' \
     key wrapping-key --label site/2026 --out "$work/literal-again.pem"

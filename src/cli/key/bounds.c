@@ -9,6 +9,7 @@
 #include "cli/core/ask.h"
 #include "cli/object/describe.h"
 #include "hsm/formats.h"
+#include "wire/key_reach.h"
 
 static const char *folder_of(const struct cli *cli)
 {
@@ -87,6 +88,25 @@ int keybounds_require(struct cli *cli)
                                         : "purpose");
     }
     return status;
+}
+
+/* Releases have made such labels as they are. To split them would give the key to another team. */
+void keybounds_warn_of_slash(struct cli *cli, struct quadhsm_token *token)
+{
+    const char *label = options_text(&cli->options, "label");
+    const struct bytes folder = key_reach_split(text_bytes(label != NULL ? label : "")).folder;
+    const struct quadhsm_attribute query =
+        quadhsm_bytes(CKA_QUADHSM_FOLDER, folder.base, folder.size);
+    OBJECTS_SCOPED struct objects found = {0};
+
+    if (label != NULL && folder.size > 0 && folder_of(cli) == NULL &&
+        quadhsm_find(token, &query, 1, 1, &found.list, &found.count) == QUADHSM_OK &&
+        found.count > 0) {
+        cli_notice(cli,
+                   "warning: the label keeps its slash, and does not put the key into the folder "
+                   "%.*s: for that, give --folder %.*s --label %s",
+                   (int)folder.size, label, (int)folder.size, label, label + folder.size + 1);
+    }
 }
 
 /* Only the node knows the user's folder. An older node would match nothing with an empty one. */

@@ -17,6 +17,8 @@
 int keybounds_check(struct cli *cli);
 /* Fail if an option is given that some node does not know. */
 int keybounds_require(struct cli *cli);
+/* Warn if --label looks like FOLDER/LABEL for a folder that has objects. */
+void keybounds_warn_of_slash(struct cli *cli, struct quadhsm_token *token);
 
 enum purpose keybounds_purpose(const struct cli *cli);
 /* Add the options to the template of a new object, which already has its uses. */

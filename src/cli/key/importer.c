@@ -87,6 +87,7 @@ int importer_open(struct importer *importer)
     int status = cli_open_logged_in(cli, QUADHSM_CO, &importer->token);
 
     if (status == EXIT_DONE) {
+        keybounds_warn_of_slash(cli, importer->token);
         status = keybounds_require(cli);
     }
     if (status == EXIT_DONE) {

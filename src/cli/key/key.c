@@ -200,20 +200,16 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
     const char *label = options_text(&cli->options, "label");
     uint64_t object_class = plan->pair ? CKO_PRIVATE_KEY : CKO_SECRET_KEY;
     OBJECTS_SCOPED struct objects found = {0};
-    OBJECTS_SCOPED struct objects anywhere = {0};
     struct attrlist query = {.count = 0};
     struct keyinfo info;
     const char *folder = NULL;
-    int status;
+    int status = keybounds_find_scope(cli, &folder);
 
     attrlist_add_number(&query, CKA_CLASS, object_class);
     attrlist_add_text(&query, CKA_LABEL, label);
-    status = keyfind_query_visible(cli, token, &query, label, &anywhere);
-    if (status == EXIT_DONE && anywhere.count > 0) {
-        status = keybounds_find_scope(cli, &folder);
-        keybounds_add_scope(folder, &query);
-        status =
-            status == EXIT_DONE ? keyfind_query_visible(cli, token, &query, label, &found) : status;
+    keybounds_add_scope(folder, &query);
+    if (status == EXIT_DONE) {
+        status = keyfind_query_visible(cli, token, &query, label, &found);
     }
     if (found.count > 0) {
         keyinfo_of(found.list[0], &info);
@@ -305,6 +301,7 @@ static int run_generate(struct cli *cli)
         status = usekey_login(cli, &token);
     }
     if (status == EXIT_DONE) {
+        keybounds_warn_of_slash(cli, token);
         status = keybounds_require(cli);
     }
     if (status == EXIT_DONE && options_text(&cli->options, "name") == NULL &&

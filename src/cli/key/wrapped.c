@@ -1,5 +1,6 @@
 /* Makes a wrapping key in the partition, and imports keys that were wrapped for a key of the
  * partition. unwrap.c finds out how they were wrapped. */
+#include "base/text.h"
 #include "cli/key/commands.h"
 
 #include "cli/core/outfile.h"
@@ -138,7 +139,9 @@ static int split_label(struct cli *cli, struct quadhsm_token *token, const char 
         return EXIT_DONE;
     }
     status = keyfind_query_visible(cli, token, query, *label, &found);
-    if (status == EXIT_DONE && found.count == 0) {
+    /* The search also takes the label for FOLDER/LABEL. */
+    if (status == EXIT_DONE &&
+        (found.count == 0 || !text_equals(attribute_bytes(found.list[0], CKA_LABEL), *label))) {
         (void)snprintf(folder, KEY_NAME_FOLDER_SIZE_MAX + 1, "%.*s", (int)ref.folder.size, *label);
         options_supply(&cli->options, "folder", folder);
         *label += ref.folder.size + 1;
