@@ -74,6 +74,14 @@ def used_by_name(keys: list[Key], user: User, text: str) -> list[Key]:
     return [key for key in named if not is_hidden or key.folder in ("", user.folder)]
 
 
+def public_meant(keys: list[Key], user: User, text: str, way: str) -> list[Key]:
+    """A user without a folder needs no right on the public keys outside all folders."""
+    with_right = meant(keys, user, text, way)
+    if user.folder or any(key.folder for key in with_right):
+        return with_right
+    return [key for key in keys if not key.folder and text == getattr(key, way)]
+
+
 # ---- the interfaces
 
 def text_of(key: Object, name: str) -> str:
@@ -144,6 +152,19 @@ def compare(keys: list[Key], user: User, texts: list[str]) -> None:
             raise
 
 
+def compare_public(keys: list[Key], user: User) -> None:
+    user.apply()
+    program = Program("clerk")
+    for label in sorted({key.label for key in keys}):
+        labelled = objects(public_meant(keys, user, label, "label"))
+        assert sorted(search(program, LABEL=label)) == labelled, (label, user, keys)
+        if len(labelled) == 1:
+            assert [each["object"] for each in json.loads(own_command.key("show", label, "--json"))] == labelled, (label, user, keys)
+    program.call("C_Logout", program.handle)
+    for key in keys:
+        assert sorted(search(program, ID=bytes.fromhex(key.id))) == objects(public_meant(keys, user, key.id, "id")), (key, user, keys)
+
+
 # ---- drawing
 
 def draw_keys(dice: random.Random, words: list[str], ids: list[str]) -> list[Key]:
@@ -178,6 +199,17 @@ def play(number: int) -> None:
         spelled = [f"{key.folder}/{key.name or key.label}" for key in keys if key.folder]
         versions = [f"{key.name}:v{key.version}" for key in keys if key.name]
         compare(keys, user, [*words, dice.choice(ids), dice.choice(versions), *dice.sample(spelled, min(2, len(spelled)))])
+
+
+def play_public(number: int) -> None:
+    dice = random.Random(f"public {SEED} {number}")
+    words, keys = [f"public-{number}-{letter}" for letter in "xyz"], []
+    for label in words:
+        for folder in "", *dice.sample(FOLDERS[1:], 2):
+            key_id = f"cd{number:04x}{dice.randrange(3):02x}"
+            made = make_public(library, LABEL=label, ID=bytes.fromhex(key_id), **({"FOLDER": folder} if folder else {}))
+            keys.append(Key(made.id.hex(), folder, label, key_id, "", 0))
+    compare_public(keys, draw_user(dice, "" if number % 4 < 3 else "blue", words))
 
 
 for each_round in range(ROUNDS):
@@ -223,8 +255,12 @@ def the_name_of_another_team_neither_fails_a_search_nor_leaves_a_refusal() -> No
 def a_hidden_name_is_not_rotated_and_works_with_its_folder() -> None:
     User("blue", ["blue/*", "red/*"]).apply()
     blue = Library(BUILD, user="clerk")
-    with refused("EPOLICY", "hides the name red/master"):
+    with refused("EPOLICY", "hides the name 'red/master'"):
         blue.make("rotate", b"master", None)
+    with refused("EPOLICY", "hides the name 'red/master'"):
+        blue.make("find_name", b"master")
+    assert any(each["operation"] == "resolve" and "hides the name" in each["details"] for each in json.loads(
+        command.officer("audit", "list", "--refused", "--key", "red/master", "--json")))
     blue.make("rotate", b"red/master", None)
     assert own_command.key("decrypt", "red/master", data=own_command.key("encrypt", "red/master:v2", data=TEXT)) == TEXT
     assert b"master:v1" in own_command.key("versions", "red/master")
@@ -269,6 +305,66 @@ def each_name_of_kmip_finds_its_key_and_hides_no_label_of_another_team() -> None
 
 
 @claim
+def a_second_name_covers_the_events_of_replaced_keys() -> None:
+    User("red", ["red/*"]).apply()
+    kmip = Kmip()
+    uids = [kmip.ask("Create", *creation(*AES, ACTIVE, attribute("Cryptographic Usage Mask", 12), attribute("Name", "disk"),
+                                         attribute("Name", "wages")))["UniqueIdentifier"]]
+    for _ in range(2):
+        uids.append(kmip.ask("ReKey", uids[-1])["UniqueIdentifier"])
+    first, second = (json.loads(command.officer("audit", "list", "--key", text, "--json")) for text in ("red/disk", "red/wages"))
+    assert len(first) >= len(uids) and first == second
+    oldest = uuid.UUID(str(uids[0].value)).hex
+    assert f"{oldest} is destroyed".encode() in own_command.key("destroy", oldest, "--yes")
+    assert b'"red/"' not in command.officer("audit", "list", "--key", "red/wages")
+    assert b"red/ " not in command.po("key", "deleted")
+
+
+@claim
+def a_former_label_takes_a_folder() -> None:
+    old = make_aes(NAME="site", LABEL="site", FOLDER="red", ID=b"site 1").id.hex()
+    library.make("rotate", b"site", None)
+    User("blue", ["blue/*", "red/*"]).apply()
+    program = Program("clerk")
+    assert search(program, ID=b"site 1", LABEL="red/site") == [old]
+    assert search(program, ID=b"site 1", LABEL="green/site") == search(program, ID=b"site 1", LABEL="site") == []
+
+
+@claim
+def a_new_key_beside_a_forbidden_one_leaves_no_refusal() -> None:
+    make_aes(LABEL="tables")
+    BLUE.apply()
+    before = refusals()
+    own_command.key("generate", "--type", "aes:256", "--label", "tables")
+    assert refusals() == before
+    assert own_command.key("disable", "tables").startswith(b"blue/tables is disabled")
+    assert own_command.key("restrict", "blue/tables", "--yes").startswith(b"blue/tables was already")
+
+
+@claim
+def a_new_label_is_split_only_at_a_folder_that_exists_for_the_user() -> None:
+    def place(by: Command, label: str, *more: str) -> tuple[str, str]:
+        made = json.loads(by.key("generate", "--type", "aes:256", "--label", label, *more, "--json"))[0]
+        return made.get("folder", ""), made["label"]
+
+    assert place(command, "red/logs") == ("red", "logs")
+    assert place(command, "red/logs", "--folder", "green") == ("green", "red/logs")
+    assert place(command, "empty/first") == ("", "empty/first")
+    User("empty", ["empty/*", "red/*"]).apply()
+    assert place(command, "empty/second") == ("empty", "second")
+    assert place(command, "empty/first") == ("", "empty/first")
+    assert place(own_command, "empty/own") == ("empty", "own")
+    assert place(own_command, "red/logs") == ("empty", "red/logs")
+    User("", ["*", "red/tde"]).apply()
+    assert place(own_command, "green/logs") == ("", "green/logs")
+    with open("secret", "wb") as file:
+        file.write(os.urandom(32))
+    for _ in range(2):
+        own_command.key("import", "secret", "--secret", "aes", "--format", "raw", "--label", "red/tde")
+    assert [text_of(key, "FOLDER") for key in library.find(LABEL="tde")] == ["red"]
+
+
+@claim
 def many_keys_with_the_label_in_other_folders_hide_nothing() -> None:
     for _ in range(140):
         make_aes(LABEL="crowded", FOLDER="red")
@@ -277,5 +373,9 @@ def many_keys_with_the_label_in_other_folders_hide_nothing() -> None:
     assert search(Program("clerk"), LABEL="crowded") == [clerk.find_key("crowded").id.hex()] == [own]
     assert len(Program("clerk").find(LABEL="red/crowded")) == len(locate(Kmip(), "red/crowded")) == 140
 
+
+# These come last, because an earlier claim lists all public keys.
+for each_round in range(ROUNDS):
+    check(f"public keys agree with the model in round {each_round} of seed {SEED}", partial(play_public, each_round))
 
 gateway.stop()

@@ -219,7 +219,7 @@ static QH_RESULT refuse_hidden(const struct request *request, const uint8_t *par
         return err;
     }
     *ret_detail =
-        explain_text("a label in the folder %s hides the name %s: write the name with its "
+        explain_text("a label in the folder %s hides the name '%s': write the name with its "
                      "folder, or use the own key by a name from quadhsm key name",
                      rights->folder, named_full_name(head, name));
     return QH_EPOLICY;

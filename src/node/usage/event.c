@@ -153,14 +153,16 @@ static bool is_login(const Quadhsm__Request *message)
             (message->ticket.len == 0 || message->login->pin.len > 0));
 }
 
-static bool lacks_right(const struct request *request)
+/* A right is missing, or a label hides the name that the request has looked up. */
+static bool is_out_of_reach(const struct request *request)
 {
     return request->response->error == QH_EPOLICY &&
-           request->response->reason == DETAIL_REASON_RIGHT_MISSING;
+           (request->response->reason == DETAIL_REASON_RIGHT_MISSING ||
+            request->message->op_case == QUADHSM__REQUEST__OP_RESOLVE);
 }
 
 /* A change that waits for an approval, and a wrong PIN or signature, have their events in the
- * cluster's trail. A missing right counts like a refused use, also if a search has met it. */
+ * cluster's trail. A key out of reach counts like a refused use, also if a search has met it. */
 static bool describe_refusal(const struct request *request, struct use *ret_use)
 {
     const Quadhsm__Request *message = request->message;
@@ -172,12 +174,12 @@ static bool describe_refusal(const struct request *request, struct use *ret_use)
 
     *ret_use = (struct use){
         .operation = operation->name,
-        .only_if_all = !lacks_right(request),
+        .only_if_all = !is_out_of_reach(request),
         .refused_change = changes,
         .of_stranger = message->op_case == QUADHSM__REQUEST__OP_CREDENTIAL_LOGIN ||
                        (changes && !request->has_partition) ||
                        (of_client && is_login(message) && err != QH_EPIN && err != QH_ESIGNATURE)};
-    return err != QH_OK && (changes || ret_use->of_stranger || lacks_right(request));
+    return err != QH_OK && (changes || ret_use->of_stranger || is_out_of_reach(request));
 }
 
 bool usage_event_describe(const struct request *request, struct use *ret_use)
@@ -342,7 +344,7 @@ static void fill_details(const struct request *request, const struct use *use, b
         (message->op_case == QUADHSM__REQUEST__OP_USER_PASSWD && request->user_name[0] == '\0')) {
         /* The uses of one kind differ in all of this. An unknown name may be a mistyped password.
          */
-    } else if (use->key == NULL && lacks_right(request)) {
+    } else if (use->key == NULL && is_out_of_reach(request)) {
         const char *detail = request->response->detail, *advice = strrchr(detail, ':');
 
         (void)text_append(details, room, "%.*s", (int)(advice != NULL ? advice - detail : -1),
