@@ -353,6 +353,9 @@ def a_new_label_is_split_only_at_a_folder_that_exists_for_the_user() -> None:
     User("empty", ["empty/*", "red/*"]).apply()
     assert place(command, "empty/second") == ("empty", "second")
     assert place(command, "empty/first") == ("", "empty/first")
+    make_aes(LABEL="first", FOLDER="empty")
+    with refused("exit 1", "give the id"):
+        command.po("rights", "who", "empty/first")
     assert place(own_command, "empty/own") == ("empty", "own")
     assert place(own_command, "red/logs") == ("empty", "red/logs")
     User("", ["*", "red/tde"]).apply()

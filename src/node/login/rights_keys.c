@@ -220,10 +220,13 @@ QH_RESULT rights_keys_find(struct rights_keys *keys, const char *text, const cha
     }
     search.rival = search.rival != NULL ? search.rival : search.other_folder;
     if (search.rival != NULL) {
+        (void)key_rights_pattern_for(limited_target(keys->list[0]->object), one);
+        (void)key_rights_pattern_for(limited_target(search.rival), other);
         *ret_detail =
-            explain_text("several keys match: give one of them, such as '%s' or '%s'",
-                         key_rights_pattern_for(limited_target(keys->list[0]->object), one),
-                         key_rights_pattern_for(limited_target(search.rival), other));
+            strcmp(one, text) == 0 || strcmp(other, text) == 0
+                ? "several keys match: give the id of one of them from quadhsm key list"
+                : explain_text("several keys match: give one of them, such as '%s' or '%s'", one,
+                               other);
         return QH_EINVAL;
     }
     return QH_OK;
