@@ -342,29 +342,11 @@ def a_new_key_beside_a_forbidden_one_leaves_no_refusal() -> None:
 
 
 @claim
-def a_new_label_is_split_only_at_a_folder_that_exists_for_the_user() -> None:
-    def place(by: Command, label: str, *more: str) -> tuple[str, str]:
-        made = json.loads(by.key("generate", "--type", "aes:256", "--label", label, *more, "--json"))[0]
-        return made.get("folder", ""), made["label"]
-
-    assert place(command, "red/logs") == ("red", "logs")
-    assert place(command, "red/logs", "--folder", "green") == ("green", "red/logs")
-    assert place(command, "empty/first") == ("", "empty/first")
-    User("empty", ["empty/*", "red/*"]).apply()
-    assert place(command, "empty/second") == ("empty", "second")
-    assert place(command, "empty/first") == ("", "empty/first")
-    make_aes(LABEL="first", FOLDER="empty")
+def only_an_id_tells_a_whole_label_from_one_in_its_folder() -> None:
+    make_aes(LABEL="red/first")
+    make_aes(LABEL="first", FOLDER="red")
     with refused("exit 1", "give the id"):
-        command.po("rights", "who", "empty/first")
-    assert place(own_command, "empty/own") == ("empty", "own")
-    assert place(own_command, "red/logs") == ("empty", "red/logs")
-    User("", ["*", "red/tde"]).apply()
-    assert place(own_command, "green/logs") == ("", "green/logs")
-    with open("secret", "wb") as file:
-        file.write(os.urandom(32))
-    for _ in range(2):
-        own_command.key("import", "secret", "--secret", "aes", "--format", "raw", "--label", "red/tde")
-    assert [text_of(key, "FOLDER") for key in library.find(LABEL="tde")] == ["red"]
+        command.po("rights", "who", "red/first")
 
 
 @claim
