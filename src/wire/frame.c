@@ -161,12 +161,15 @@ static const ProtobufCMessage *shorten(const Quadhsm__Request *request, struct s
     }
     QH_ASSERT(count < SHORT_FIELDS_MAX);
     memcpy(room->fields, whole->fields, count * sizeof room->fields[0]);
-    if (is_operation(operation)) {
+    if (is_operation(operation) && operation < above) {
         room->fields[count++] = *operation;
     }
     while (above < whole->fields + whole->n_fields && !is_operation(above)) {
-        QH_ASSERT(count < SHORT_FIELDS_MAX);
+        QH_ASSERT(count + 1 < SHORT_FIELDS_MAX);
         room->fields[count++] = *above++;
+    }
+    if (is_operation(operation) && operation >= above) {
+        room->fields[count++] = *operation;
     }
     room->type = (ProtobufCMessageDescriptor){
         .magic = PROTOBUF_C__MESSAGE_DESCRIPTOR_MAGIC, .n_fields = count, .fields = room->fields};

@@ -17,7 +17,7 @@
 
 /* An operation's kind is its number in the protocol. The smaller numbers, which no operation has,
  * stand for the different ways of using a key. */
-#define OPCOUNT_KINDS 191u
+#define OPCOUNT_KINDS 222u
 
 /* The maximum number of partitions that a thread counts separately, including deleted ones.
  * Operations in further partitions are counted as if they had no partition. */

@@ -75,22 +75,24 @@ START_TEST(each_request_has_the_bytes_that_protobuf_c_gives_it)
 }
 END_TEST
 
-/* wire_pack() would leave out a field between the operations, or a second oneof. */
-START_TEST(the_operations_of_a_request_have_one_range_of_numbers)
+/* wire_pack() would leave out a third run, or a second oneof. */
+START_TEST(the_other_fields_of_a_request_are_in_two_runs)
 {
     const ProtobufCMessageDescriptor *type = &quadhsm__request__descriptor;
-    unsigned ranges = 0;
-    bool was_operation = false;
+    unsigned runs = 0;
+    bool was_operation = true;
 
     for (unsigned i = 0; i < type->n_fields; i++) {
         const bool is_operation = (type->fields[i].flags & PROTOBUF_C_FIELD_FLAG_ONEOF) != 0;
 
         ck_assert(!is_operation ||
                   type->fields[i].quantifier_offset == offsetof(Quadhsm__Request, op_case));
-        ranges += is_operation && !was_operation;
+        if (!is_operation && was_operation) {
+            ck_assert_uint_eq(type->fields[i].id, runs++ == 0 ? 1 : 200);
+        }
         was_operation = is_operation;
     }
-    ck_assert_uint_eq(ranges, 1);
+    ck_assert_uint_eq(runs, 2);
 }
 END_TEST
 
@@ -260,7 +262,7 @@ TEST_MAIN()
 
     tcase_add_loop_test(tcase, a_message_comes_back_as_it_was_sent, 0, 2);
     tcase_add_test(tcase, each_request_has_the_bytes_that_protobuf_c_gives_it);
-    tcase_add_test(tcase, the_operations_of_a_request_have_one_range_of_numbers);
+    tcase_add_test(tcase, the_other_fields_of_a_request_are_in_two_runs);
     tcase_add_test(tcase, a_header_says_no_more_than_the_limit);
     tcase_add_test(tcase, a_message_above_the_largest_frame_is_not_packed);
     tcase_add_test(tcase, an_empty_message_is_not_packed);
