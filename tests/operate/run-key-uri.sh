@@ -34,6 +34,8 @@ for form in PEM DER; do
     check_refused "a real key in $form is not replaced" 1 'move it away first' key uri long --out real.key
     check "it is as it was" cmp real.key copy.key
 done
+cat uri.pem copy.key >both.key
+check_refused "nor is one that follows a URI" 1 'move it away first' key uri long --out both.key
 : >empty.key
 check "an empty file is replaced" key uri long --out empty.key
 

@@ -102,23 +102,33 @@ static struct bytes encode(const char *uri, unsigned char der[DER_ROOM])
     return (struct bytes){der, (size_t)(next - der)};
 }
 
+static bool is_one_block(struct bytes file)
+{
+    static const char begin[] = "-----BEGIN " PEM_LABEL "-----";
+    static const char end[] = "-----END " PEM_LABEL "-----";
+    const uint8_t *found = memmem(file.base, file.size, end, strlen(end));
+
+    return found != NULL && file.size > strlen(begin) &&
+           memcmp(file.base, begin, strlen(begin)) == 0 &&
+           (size_t)(found - file.base) + strlen(end) + strlen("\r\n") >= file.size;
+}
+
 /* The file goes where a server's private key has been, and that may be the key's only copy. */
 static int check_replaceable(struct cli *cli, const struct data_out *out)
 {
-    static const char begin[] = "-----BEGIN " PEM_LABEL "-----";
     SCOPED(buffer_free) struct buffer old = {0};
     enum qh_err err = out->target != NULL ? file_read(out->target, PEM_ROOM, &old) : QH_ENOTFOUND;
-    bool is_replaceable = err == QH_ENOTFOUND;
+    bool is_replaceable = err == QH_ENOTFOUND || (err == QH_OK && old.size == 0);
 
     if (err == QH_OK && old.size > 0) {
-        is_replaceable = old.size > strlen(begin) && memcmp(old.base, begin, strlen(begin)) == 0;
+        is_replaceable = is_one_block(buffer_bytes(old));
         sodium_memzero(old.base, old.size);
     }
-    if (is_replaceable || (err == QH_OK && old.size == 0)) {
+    if (is_replaceable) {
         return EXIT_DONE;
     }
     return output_fail(&cli->output, QH_EEXIST,
-                       "the file has no URI, and may hold a private key; move it away first",
+                       "the file is not just a URI, and may hold a private key; move it away first",
                        "writing %s", out->path);
 }
 
