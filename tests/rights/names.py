@@ -350,6 +350,20 @@ def only_an_id_tells_a_whole_label_from_one_in_its_folder() -> None:
 
 
 @claim
+def a_certificate_that_needs_no_right_goes_with_its_key() -> None:
+    made = {}
+    for name, folder in ("inside", ["--folder", "red"]), ("outside", []):
+        command.key("generate", "--type", "ec:P-256", "--name", name, "--label", "tls", *folder)
+        command.key("request", name, "--self-signed", "--subject", "/CN=tls", "--out", name + ".crt")
+        command.key("import", name + ".crt", "--label", "tls", *folder)
+        made[name] = library.find(CLASS="CKO_CERTIFICATE", LABEL="tls")[0].id.hex()
+    assert made["inside"] != made["outside"]
+    for patterns, name in (["outside", "red/*"], "outside"), (["red/*"], "inside"):
+        User("", patterns).apply()
+        assert search(Program("clerk"), CLASS="CKO_CERTIFICATE", LABEL="tls") == [made[name]]
+
+
+@claim
 def many_keys_with_the_label_in_other_folders_hide_nothing() -> None:
     for _ in range(140):
         make_aes(LABEL="crowded", FOLDER="red")

@@ -174,7 +174,11 @@ static bool offer(void *data, const struct object *object)
     struct find_filter *filter = data;
 
     if (!key_reach_is_settled(&filter->reach) && may_see(filter, object)) {
-        key_reach_offer(&filter->reach, reach_of(filter, object));
+        const struct key_reach_object reach = reach_of(filter, object);
+
+        filter->has_shared =
+            filter->has_shared || (reach.right == KEY_REACH_SHARED && !reach.is_key);
+        key_reach_offer(&filter->reach, reach);
     }
     return key_reach_is_settled(&filter->reach);
 }
@@ -182,6 +186,17 @@ static bool offer(void *data, const struct object *object)
 static bool see(void *data, const struct object *object)
 {
     return may_see(data, object);
+}
+
+/* A key that is met on the way must leave no refusal. */
+static bool offer_key(void *data, const struct object *object)
+{
+    struct find_filter *filter = data;
+
+    if (limited_sees(filter->rights, object) && reach_of(filter, object).is_key) {
+        key_reach_offer(&filter->reach, reach_of(filter, object));
+    }
+    return key_reach_is_settled(&filter->reach);
 }
 
 /* Show the matches of @query to @visit, until it takes some. *ret_found says whether it has. */
@@ -228,6 +243,16 @@ static QH_RESULT choose_folder(struct find_filter *filter, struct view_query que
     bool is_settled;
     enum qh_err err = survey(filter, query, offer, &is_settled);
 
+    /* A certificate outside the folders needs no right, and would yield to one in a folder. It must
+     * stay if its key does, which a search for certificates has not met. */
+    if (err == QH_OK && filter->is_surveyed && filter->has_shared &&
+        filter->reach.of_all == KEY_REACH_OTHER && filter->reach.own_folder.size == 0) {
+        struct view_query keys = query;
+
+        keys.template = (struct attributes){
+            template_find(query.template, has(query.template, CKA_LABEL) ? CKA_LABEL : CKA_ID), 1};
+        err = survey(filter, keys, offer_key, &is_settled);
+    }
     if (err == QH_OK && filter->is_surveyed && filter->reach.of_all < KEY_REACH_OUTSIDE &&
         spell(&query.template, room)) {
         err = survey(filter, query, see, &filter->is_spelled);

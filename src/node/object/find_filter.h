@@ -22,6 +22,7 @@ struct find_filter {
     struct attributes template;
     bool own_folder; /* the template had an empty folder */
     bool has_shown;  /* an object that needs a right */
+    bool has_shared; /* The survey has met a certificate or a data object that needs none. */
     bool is_surveyed;
     bool is_spelled; /* the label is FOLDER/LABEL */
     struct key_reach reach;
