@@ -144,6 +144,26 @@ check_refused "a promotion loses no tag" 1 'other uses, tags' key rotate inner -
 run key tag inner --remove owner
 check "a right on the name is enough to promote it under another label" key rotate inner --promote --user rotator
 check "which its certificate also gets" fits outer
+run key rotate inner --prepare
+run certifies inner:v3
+run po user add other --role co --allow sign:outer --new-password-file "$pins/co"
+check_refused "a limited user puts no certificate where another user looks" 1 'a label that other rights match' \
+    key rotate inner --promote --user rotator
+
+run key generate --type ec:P-256 --name shop
+run certifies shop
+run "$quadhsm" backup create first
+run key rotate shop --prepare
+run certifies shop:v2
+run key rotate shop --promote
+for _ in key certificate; do
+    run key destroy shop:v1 --yes
+done
+run po key purge shop:v1 --yes
+check "an older version is restored" officer backup restore-key first shop:v1 --partition apps --recovery recovery.txt
+check "its certificate leaves the label alone" fits shop
+check "and has that of its key" fits shop:v1
+check "destroying a name names the certificates of older versions" prints 'certificate shop:v1 stays' key destroy shop --yes
 
 # ---- a backup between the two steps
 

@@ -165,17 +165,49 @@ static int destroy_all(struct destroying *destroying)
 
 /* ---- the result ---- */
 
+static void say_certificate(struct cli *cli, const struct quadhsm_object *certificate)
+{
+    struct keyinfo info;
+
+    keyinfo_of(certificate, &info);
+    output_say(&cli->output, "its certificate %s stays; `quadhsm key destroy %s` removes it",
+               info.label, info.handle);
+}
+
+/* The text of a name does not fit the certificates of its older versions. */
+static void say_older_certificates(const struct usekey *key, const struct keyref_object *version)
+{
+    const struct quadhsm_attribute query[] = {
+        quadhsm_number(CKA_CLASS, CKO_CERTIFICATE),
+        quadhsm_bytes(CKA_LABEL, version->label.base, version->label.size),
+        quadhsm_bytes(CKA_QUADHSM_FOLDER, version->folder.base, version->folder.size)};
+    OBJECTS_SCOPED struct objects found = {0};
+
+    if (quadhsm_find(key->token, query, version->folder.size > 0 ? 3 : 2, KEYFIND_MAX, &found.list,
+                     &found.count) == QUADHSM_OK) {
+        for (size_t i = 0; i < found.count; i++) {
+            if (bytes_compare(attribute_bytes(found.list[i], CKA_ID), version->key_id) == 0) {
+                say_certificate(key->cli, found.list[i]);
+            }
+        }
+    }
+}
+
 static void say_certificates(const struct destroying *destroying)
 {
     const struct keyfind *found = &destroying->key.found;
-    struct keyinfo info;
 
     for (size_t i = 0; destroying->has_key && i < found->count; i++) {
         if (attrlist_class_is(found->objects[i], CKO_CERTIFICATE)) {
-            keyinfo_of(found->objects[i], &info);
-            output_say(&destroying->key.cli->output,
-                       "its certificate %s stays; `quadhsm key destroy %s` removes it", info.label,
-                       info.handle);
+            say_certificate(destroying->key.cli, found->objects[i]);
+        }
+    }
+    for (size_t i = 0; found->set.kind == KEYREF_NAME && i < found->set.count; i++) {
+        const struct keyref_object *object = &found->set.list[i];
+
+        if (is_doomed(destroying, object) && object->object_class == CKO_PRIVATE_KEY &&
+            object->version != destroying->newest) {
+            say_older_certificates(&destroying->key, object);
         }
     }
 }

@@ -16,14 +16,19 @@ struct judging {
     const char **ret_detail;
 };
 
+static bool is_limited_here(const struct judging *judging, const struct directory_user *user)
+{
+    return user->rights != NULL &&
+           memcmp(user->partition, judging->request->ticket.partition, PARTITION_ID_SIZE) == 0;
+}
+
 static bool is_matched_alike(const struct judging *judging, struct key_rights_target before,
                              struct key_rights_target after)
 {
     for (unsigned i = 0; i < judging->directory->user_count; i++) {
         const struct directory_user *user = &judging->directory->users[i];
 
-        if (user->rights == NULL ||
-            memcmp(user->partition, judging->request->ticket.partition, PARTITION_ID_SIZE) != 0) {
+        if (!is_limited_here(judging, user)) {
             continue;
         }
         for (unsigned at = 0; at < user->rights->count; at++) {
@@ -73,6 +78,30 @@ static bool follows_key(const struct judging *judging, const struct object *befo
            (op == QUADHSM__REQUEST__OP_KEY_PROMOTE || op == QUADHSM__REQUEST__OP_DESTROY);
 }
 
+/* A key's label is free, because rights match its name. That label must not show its certificate to
+ * a user who has no right on the name, and whose program may look there for its own. */
+static QH_RESULT judge_follower(struct judging *judging, const struct object *before,
+                                const struct object *after)
+{
+    const struct key_rights_target from = limited_target(before), to = limited_target(after);
+    const bool is_retired = to.text.size < object_bytes(after, CKA_LABEL).size;
+
+    if (is_retired || bytes_compare(from.text, to.text) == 0) {
+        return QH_OK;
+    }
+    judging->reads_all_users = true;
+    for (unsigned i = 0; i < judging->directory->user_count; i++) {
+        const struct directory_user *user = &judging->directory->users[i];
+
+        if (is_limited_here(judging, user) && key_rights_allow(user->rights, to) != 0 &&
+            key_rights_allow(user->rights, from) == 0) {
+            return limited_refuse("give a certificate a label that other rights match",
+                                  judging->ret_detail);
+        }
+    }
+    return QH_OK;
+}
+
 /* KEY_RIGHT_EXPORT is for a new key whose value the caller may know. */
 static QH_RESULT judge_object(struct judging *judging, const struct object *before,
                               const struct object *after)
@@ -81,8 +110,11 @@ static QH_RESULT judge_object(struct judging *judging, const struct object *befo
     unsigned uses = judging->uses;
     enum qh_err err;
 
-    if (object == NULL || follows_key(judging, before, after)) {
+    if (object == NULL) {
         return QH_OK;
+    }
+    if (follows_key(judging, before, after)) {
+        return judge_follower(judging, before, after);
     }
     if (before != NULL || !object_has_secret(after)) {
         uses &= ~(unsigned)KEY_RIGHT_EXPORT;

@@ -132,37 +132,51 @@ static QH_RESULT follow_newest(struct followers *followers, const struct object 
     return relabel_certificate(followers->edits, &amendment);
 }
 
-static QH_RESULT follow_other(struct followers *followers, const struct object *certificate)
+/* Find the private key of a version that @certificate belongs to. With @member, only that name
+ * counts. *ret_key is NULL if there is none. */
+static QH_RESULT find_certified(const struct edits *edits, const struct object *certificate,
+                                const struct object *member, const struct object **ret_key)
 {
-    const struct edits *edits = followers->edits;
-    const struct attribute wanted[] = {
-        {CKA_ID, object_bytes(certificate, CKA_ID)},
-        {CKA_QUADHSM_SERIES, object_bytes(followers->newest, CKA_QUADHSM_SERIES)}};
+    const struct attribute wanted = {CKA_ID, object_bytes(certificate, CKA_ID)};
     const struct view_query query = {.partition = edits->context.partition->id,
-                                     .template = {wanted, 2},
+                                     .template = {&wanted, 1},
                                      .with_private = true,
                                      .limit = PAGE_MAX,
                                      .steps = UINT_MAX};
-    struct amendment amendment = {.object = certificate};
     struct view_page page = {.list = NULL};
+    enum qh_err err =
+        wanted.value.size > 0 ? view_find(edits->request->node->view, &query, &page) : QH_OK;
+
+    *ret_key = NULL;
+    for (unsigned i = 0; i < page.count + edits->count; i++) {
+        const struct object *key =
+            i < page.count ? page.list[i]->object : edits->list[i - page.count].object;
+
+        if (key != NULL && named_part(key) == KEY_NAME_KEY && share_folder(key, certificate) &&
+            (member == NULL || named_same_series(key, member)) && certifies(certificate, key)) {
+            *ret_key = key;
+        }
+    }
+    free(page.list);
+    return err;
+}
+
+static QH_RESULT follow_other(struct followers *followers, const struct object *certificate)
+{
+    struct amendment amendment = {.object = certificate};
+    const struct object *key;
     enum qh_err err;
 
     if (certifies(certificate, followers->newest) || followers->other_count >= CERTIFICATES_MAX) {
         return QH_OK;
     }
-    err = view_find(edits->request->node->view, &query, &page);
-    for (unsigned i = 0; i < page.count + edits->count; i++) {
-        const struct object *key =
-            i < page.count ? page.list[i]->object : edits->list[i - page.count].object;
-
-        if (key != NULL && named_part(key) == KEY_NAME_KEY &&
-            named_same_series(key, followers->newest) && certifies(certificate, key)) {
-            named_retire(&amendment, named_beside(key, KEY_NAME_KEY));
-        }
+    err = find_certified(followers->edits, certificate, followers->newest, &key);
+    if (err != QH_OK || key == NULL) {
+        return err;
     }
-    free(page.list);
-    followers->other_count += amendment.count;
-    return err == QH_OK ? relabel_certificate(followers->edits, &amendment) : err;
+    named_retire(&amendment, named_beside(key, KEY_NAME_KEY));
+    followers->other_count++;
+    return relabel_certificate(followers->edits, &amendment);
 }
 
 static QH_RESULT offer_follower(struct followers *followers, const struct object *object)
@@ -219,6 +233,23 @@ static QH_RESULT move_certificates(struct edits *edits, const struct object *hea
     return err == QH_OK && (followers.own_count > 0 || move.to < move.from)
                ? visit_followers(&followers)
                : err;
+}
+
+QH_RESULT labels_sort_certificates(struct edits *edits, const struct object *object)
+{
+    const struct object *key = object, *head = NULL;
+    enum qh_err err =
+        object->object_class == CKO_CERTIFICATE ? find_certified(edits, object, NULL, &key) : QH_OK;
+
+    if (err == QH_OK && key != NULL && key->object_class == CKO_PRIVATE_KEY &&
+        named_part(key) == KEY_NAME_KEY) {
+        head = edits_head_of(edits, key);
+    }
+    if (head == NULL) {
+        return err;
+    }
+    return move_certificates(
+        edits, head, (struct labels_move){.from = named_version(head), .to = named_version(head)});
 }
 
 /* ---- the versions ---- */

@@ -33,6 +33,9 @@ QH_RESULT labels_take(struct edits *edits, const struct object *head, struct lab
 /* Take the label of the newest version's part at @place, which exists, from older versions. One of
  * them may have come back with the label that it had as the newest one. */
 QH_RESULT labels_retire_namesakes(struct edits *edits, struct named_place place);
+/* Call this when @object has come back. If it is a certificate of a version, or the key of one, the
+ * certificates of that name get the labels of their versions. */
+QH_RESULT labels_sort_certificates(struct edits *edits, const struct object *object);
 
 /* Call @visit with each object of this class that has @label in the view, and the same folder as
  * @key, until it returns an error. Errors: those of @visit and view_find(). Thread: any, inside

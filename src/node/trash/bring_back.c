@@ -6,6 +6,7 @@
 #include "base/assert.h"
 #include "hsm/lifecycle.h"
 #include "hsm/named_return.h"
+#include "node/object/labels.h"
 #include "node/object/parts.h"
 #include "node/request/node.h"
 #include "node/trash/bring_back_name.h"
@@ -414,7 +415,13 @@ static QH_RESULT bring_key(struct bring_back *back, struct arrival *arrival,
         err = put_absent(back, arrival);
     }
     result->was_there = !moved;
-    return err == QH_OK && moved ? join_first(back, edits_get(&back->edits, arrival->id)) : err;
+    if (err != QH_OK || !moved) {
+        return err;
+    }
+    err = join_first(back, edits_get(&back->edits, arrival->id));
+    return err == QH_OK
+               ? labels_sort_certificates(&back->edits, edits_get(&back->edits, arrival->id))
+               : err;
 }
 
 QH_RESULT bring_back_object(struct bring_back *back, const struct object *object,
