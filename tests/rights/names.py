@@ -352,7 +352,8 @@ def only_an_id_tells_a_whole_label_from_one_in_its_folder() -> None:
 @claim
 def a_certificate_that_needs_no_right_goes_with_its_key() -> None:
     made = {}
-    for name, folder in ("inside", ["--folder", "red"]), ("outside", []):
+    places: dict[str, list[str]] = {"inside": ["--folder", "red"], "outside": []}
+    for name, folder in places.items():
         command.key("generate", "--type", "ec:P-256", "--name", name, "--label", "tls", *folder)
         command.key("request", name, "--self-signed", "--subject", "/CN=tls", "--out", name + ".crt")
         command.key("import", name + ".crt", "--label", "tls", *folder)
