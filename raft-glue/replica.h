@@ -12,6 +12,7 @@
 
 #include "base/err.h"
 #include "base/limits.h"
+#include "base/node_flag.h"
 #include "base/node_kind.h"
 #include "base/secret.h"
 #include "raft-glue/base/condition.h"
@@ -267,7 +268,7 @@ bool replica_hears(const struct replica *replica, uint64_t id);
  * a stalled disk or another history. */
 bool replica_hears_unlocked(const struct replica *replica, uint64_t id);
 /* The same, but also false unless replica_stores(), and for a peer that is catching up or reports
- * condition.unrecorded. */
+ * NODE_FLAG_UNRECORDED. */
 bool replica_hears_serving(const struct replica *replica, uint64_t id);
 
 /* Returns true if the member @id, which may be this node, stores entries in time: it responds, its
@@ -365,9 +366,8 @@ QH_RESULT replica_admit_leader(struct replica *replica, uint64_t id,
 /* Put the members whose host names this node cannot resolve into its condition. */
 void replica_set_unresolved(struct replica *replica, const struct condition_members *members);
 /* Set these fields of this node's condition. */
-void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results,
-                           bool unrecorded);
-void replica_set_overloaded(struct replica *replica, bool overloaded);
+void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results);
+void replica_set_flag(struct replica *replica, enum node_flag flag, bool raised);
 void replica_set_crash(struct replica *replica, const struct crash *crash, uint8_t others);
 
 /* A node that a recovery has left out closes its connections, and refuses all peers with

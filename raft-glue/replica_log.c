@@ -1,5 +1,6 @@
 /* Connects proposals, guard and libraft. */
 #include <stdlib.h>
+#include <string.h>
 #include <unistd.h>
 
 #include "base/assert.h"
@@ -289,6 +290,15 @@ static void hurry_snapshot(struct replica *replica)
     }
 }
 
+static void note_load(struct replica *replica)
+{
+    struct propose_load load = propose_load(replica->propose);
+
+    replica_set_flag(replica, NODE_FLAG_CONGESTED, load.congested);
+    replica_set_flag(replica, NODE_FLAG_COMMITS_SLOWLY, load.commits_slowly);
+    memcpy(replica->condition.congested_by, load.partition, sizeof load.partition);
+}
+
 void replica_log_tick(struct replica *replica, uint64_t now_ms)
 {
     hurry_snapshot(replica);
@@ -299,7 +309,7 @@ void replica_log_tick(struct replica *replica, uint64_t now_ms)
     /* A forwarded proposal takes two round trips, like an election. */
     propose_set_resend(replica->propose, replica->raft.election_timeout);
     propose_tick(replica->propose, now_ms);
-    replica->condition.load = propose_load(replica->propose).condition;
+    note_load(replica);
     guard_tell_commit(&replica->guard, 0);
     applied_index_tick(&replica->applied_index, now_ms);
     counters_tick(&replica->counters, now_ms);

@@ -33,7 +33,8 @@ bool replica_hears_serving(const struct replica *replica, uint64_t id)
     const struct report *says = replica_members_view(replica, id).says;
 
     return replica_hears_unlocked(replica, id) && replica_stores(replica, id) &&
-           (says == NULL || !(says->condition.unrecorded || says->condition.catching_up));
+           (says == NULL || !(node_flag_in(says->condition.flags, NODE_FLAG_UNRECORDED) ||
+                              says->condition.catching_up));
 }
 
 void replica_forget_address(struct replica *replica, const char *name)

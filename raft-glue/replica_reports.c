@@ -226,17 +226,15 @@ void replica_set_unresolved(struct replica *replica, const struct condition_memb
     replica->condition.unresolved = *members;
 }
 
-void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results,
-                           bool unrecorded)
+void replica_set_soundness(struct replica *replica, uint32_t failed_tests, uint32_t wrong_results)
 {
-    replica->condition.unrecorded = unrecorded;
     replica->condition.failed_tests = failed_tests;
     replica->condition.wrong_results = wrong_results;
 }
 
-void replica_set_overloaded(struct replica *replica, bool overloaded)
+void replica_set_flag(struct replica *replica, enum node_flag flag, bool raised)
 {
-    replica->condition.overloaded = overloaded;
+    replica->condition.flags = node_flag_put(replica->condition.flags, flag, raised);
 }
 
 void replica_set_crash(struct replica *replica, const struct crash *crash, uint8_t others)

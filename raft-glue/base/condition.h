@@ -32,13 +32,6 @@ struct condition_faults {
     uint64_t ids[NODES_MAX];
 };
 
-/* What the changes do to the log (log/admit.h). */
-struct condition_load {
-    bool congested; /* It has lately had more changes than the line or the disks carry. */
-    uint8_t partition[PARTITION_ID_SIZE]; /* that has sent most of them; zeroes: none */
-    bool commits_slowly; /* It leads, and its entries take seconds but are committed. */
-};
-
 /* All fields are zero for a member without a fault. */
 struct replica_condition {
     uint32_t disk_wait_ms; /* Its disk has stalled, and the oldest unfinished write is this old. */
@@ -54,14 +47,14 @@ struct replica_condition {
     uint32_t failed_tests, wrong_results;
     uint8_t timing;                       /* 1 + enum replica_preset; 0: an older build */
     char version[VERSION_LENGTH_MAX + 1]; /* of its build, unless @timing is 0 */
-    bool unrecorded;                      /* Writes to its usage log fail. */
-    bool overloaded;                      /* It has lately refused requests for lack of time. */
-    bool held_back;                       /* It has lately stood still or resigned as leader. */
-    struct condition_faults faults;       /* that it finds with its peers */
+    uint32_t flags; /* a set of base/node_flag.h; those of later builds are passed on */
+    bool held_back; /* It has lately stood still or resigned as leader. */
+    struct condition_faults faults; /* that it finds with its peers */
     /* With a fault, @disk_wait_ms is PEER_FAULT_LATE_MS, so that every build and every rule knows
      * that the member stores nothing. */
     struct disk_state disk;
-    struct condition_load load;
+    /* With NODE_FLAG_CONGESTED, the partition that has sent most changes. Zeroes: none */
+    uint8_t congested_by[PARTITION_ID_SIZE];
     struct crash crash;   /* the one that matters most of its recent ones */
     uint8_t crash_others; /* the number of further causes */
 };

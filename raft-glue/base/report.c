@@ -3,6 +3,8 @@
 
 #include <string.h>
 
+#include "base/node_flag.h"
+
 #define FLAG_LOCKED 1u
 #define FLAG_SPACE_FEW 2u
 #define FLAG_ENDED 4u
@@ -46,14 +48,21 @@ static struct disk_state decode_disk(struct bytes_reader *reader)
     return has_disk(&disk) ? disk : (struct disk_state){0};
 }
 
-static void encode_load(const struct replica_condition *condition, struct bytes_writer *writer)
+static bool has(const struct replica_condition *condition, enum node_flag flag)
 {
-    const struct condition_load *load = &condition->load;
+    return node_flag_in(condition->flags, flag);
+}
 
-    bytes_write_u8(writer, (uint8_t)((load->congested ? LOAD_CONGESTED : 0) |
-                                     (load->commits_slowly ? LOAD_COMMITS_SLOWLY : 0) |
-                                     (condition->held_back ? LOAD_HELD_BACK : 0)));
-    bytes_write_span(writer, load->partition, sizeof load->partition);
+static void put(struct replica_condition *condition, enum node_flag flag, bool raised)
+{
+    condition->flags = node_flag_put(condition->flags, flag, raised);
+}
+
+static uint8_t load_flags(const struct replica_condition *condition)
+{
+    return (uint8_t)((has(condition, NODE_FLAG_CONGESTED) ? LOAD_CONGESTED : 0) |
+                     (has(condition, NODE_FLAG_COMMITS_SLOWLY) ? LOAD_COMMITS_SLOWLY : 0) |
+                     (condition->held_back ? LOAD_HELD_BACK : 0));
 }
 
 /* @reader must have REPORT_LOAD_SIZE bytes. */
@@ -61,21 +70,41 @@ static void decode_load(struct bytes_reader *reader, struct replica_condition *c
 {
     uint8_t flags = bytes_read_u8(reader);
     struct bytes partition = bytes_read_span(reader, PARTITION_ID_SIZE);
-    struct condition_load load = {.congested = (flags & LOAD_CONGESTED) != 0,
-                                  .commits_slowly = (flags & LOAD_COMMITS_SLOWLY) != 0};
 
-    if (load.congested) {
-        memcpy(load.partition, partition.base, sizeof load.partition);
+    put(condition, NODE_FLAG_CONGESTED, (flags & LOAD_CONGESTED) != 0);
+    put(condition, NODE_FLAG_COMMITS_SLOWLY, (flags & LOAD_COMMITS_SLOWLY) != 0);
+    if (has(condition, NODE_FLAG_CONGESTED)) {
+        memcpy(condition->congested_by, partition.base, sizeof condition->congested_by);
     }
-    condition->load = load;
     condition->held_back = (flags & LOAD_HELD_BACK) != 0;
+}
+
+static void encode_crash(const struct replica_condition *condition, struct bytes_writer *writer)
+{
+    static const uint8_t none[REPORT_CRASH_SIZE];
+
+    if (condition->crash.count == 0) {
+        bytes_write_span(writer, none, sizeof none);
+        return;
+    }
+    crash_encode(&condition->crash, writer);
+    bytes_write_u8(writer, condition->crash_others);
+}
+
+/* @reader must have REPORT_CRASH_SIZE bytes. */
+static void decode_crash(struct bytes_reader *reader, struct replica_condition *condition)
+{
+    bool crashed = crash_decode(reader, &condition->crash);
+    uint8_t others = bytes_read_u8(reader);
+
+    condition->crash_others = crashed ? others : 0;
 }
 
 static void encode_end(const struct replica_condition *condition, struct bytes_writer *writer)
 {
-    bool with_crash = condition->crash.count > 0;
-    bool with_load = with_crash || condition->load.congested || condition->load.commits_slowly ||
-                     condition->held_back;
+    uint32_t further = condition->flags & ~NODE_FLAGS_WITH_FIELDS;
+    bool with_crash = further != 0 || condition->crash.count > 0;
+    bool with_load = with_crash || load_flags(condition) != 0;
     bool with_disk = with_load || has_disk(&condition->disk);
 
     if (with_disk || condition->faults.count > 0) {
@@ -85,12 +114,39 @@ static void encode_end(const struct replica_condition *condition, struct bytes_w
         encode_disk(&condition->disk, writer);
     }
     if (with_load) {
-        encode_load(condition, writer);
+        bytes_write_u8(writer, load_flags(condition));
+        bytes_write_span(writer, condition->congested_by, sizeof condition->congested_by);
     }
     if (with_crash) {
-        crash_encode(&condition->crash, writer);
-        bytes_write_u8(writer, condition->crash_others);
+        encode_crash(condition, writer);
     }
+    if (further != 0) {
+        bytes_write_u32(writer, further);
+    }
+}
+
+/* Returns false if the list of faults is cut or too long. */
+static bool decode_end(struct bytes_reader *reader, struct replica_condition *condition)
+{
+    if (reader->left > 0 && !condition_decode_faults(reader, &condition->faults)) {
+        return false;
+    }
+    if (reader->left < REPORT_DISK_SIZE) {
+        return true;
+    }
+    condition->disk = decode_disk(reader);
+    if (reader->left < REPORT_LOAD_SIZE) {
+        return true;
+    }
+    decode_load(reader, condition);
+    if (reader->left < REPORT_CRASH_SIZE) {
+        return true;
+    }
+    decode_crash(reader, condition);
+    if (reader->left >= REPORT_FLAGS_SIZE) {
+        condition->flags |= bytes_read_u32(reader) & ~NODE_FLAGS_WITH_FIELDS;
+    }
+    return true;
 }
 
 void report_encode(const struct report *report, struct bytes_writer *writer)
@@ -112,8 +168,8 @@ void report_encode(const struct report *report, struct bytes_writer *writer)
         bytes_write_u32(writer, report->condition.wrong_results);
         bytes_write_u8(writer, report->condition.timing);
         bytes_write_span(writer, report->condition.version, strlen(report->condition.version) + 1);
-        bytes_write_u8(writer, report->condition.unrecorded ? 1 : 0);
-        bytes_write_u8(writer, report->condition.overloaded ? 1 : 0);
+        bytes_write_u8(writer, has(&report->condition, NODE_FLAG_UNRECORDED) ? 1 : 0);
+        bytes_write_u8(writer, has(&report->condition, NODE_FLAG_OVERLOADED) ? 1 : 0);
         encode_end(&report->condition, writer);
     }
 }
@@ -151,19 +207,10 @@ bool report_decode(struct bytes body, struct report *ret_report)
             report.condition.version[i] = (char)letter;
         }
     }
-    report.condition.unrecorded = reader.left > 0 && bytes_read_u8(&reader) != 0;
-    report.condition.overloaded = reader.left > 0 && bytes_read_u8(&reader) != 0;
-    if (reader.left > 0 && !condition_decode_faults(&reader, &report.condition.faults)) {
+    put(&report.condition, NODE_FLAG_UNRECORDED, reader.left > 0 && bytes_read_u8(&reader) != 0);
+    put(&report.condition, NODE_FLAG_OVERLOADED, reader.left > 0 && bytes_read_u8(&reader) != 0);
+    if (!decode_end(&reader, &report.condition)) {
         return false;
-    }
-    if (reader.left >= REPORT_DISK_SIZE) {
-        report.condition.disk = decode_disk(&reader);
-    }
-    if (reader.left >= REPORT_LOAD_SIZE) {
-        decode_load(&reader, &report.condition);
-    }
-    if (reader.left >= REPORT_CRASH_SIZE && crash_decode(&reader, &report.condition.crash)) {
-        report.condition.crash_others = bytes_read_u8(&reader);
     }
     *ret_report = report;
     return true;

@@ -3,17 +3,19 @@
  *
  *   a report: u8 flags, u64 compacted, the condition (condition.h), the list condition.forgotten,
  *             u64 confirmed, u32 failed_tests, u32 wrong_results, u8 timing, version, a zero byte,
- *             u8 unrecorded, u8 overloaded, condition.faults, the disk, the load, the crash
+ *             u8 unrecorded, u8 overloaded, condition.faults, the disk, the load, the crash,
+ *             u32 the further flags of base/node_flag.h
  *   the disk: u8 space, u32 free_mib, u32 needed_mib, u8 fault, u8 doubt
  *   the load: u8 flags (1 congested, 2 commits_slowly, 4 held_back), partition[16]
- *   the crash: as in base/crash.h, and u8 crash_others
+ *   the crash: as in base/crash.h, and u8 crash_others; all zeroes if there is none
  *   flags:    1 locked, 2 space_few, 4 ended, 8 history_damaged, 16 patient, 32 wants_digest,
  *             64 newly_marked, 128 still_votes
  *   a row:    u8 position, u64 id, u8 flags (1 connected, 2 heard), u32 format, u64 clock_ms,
  *             u16 size of the report (0: none), the report
  *
- * The crash, the load, the disk and the faults are left out from the end, as far as they are empty.
- * The report of an older build ends after any field, and a later build may add more at the end. */
+ * The further flags, the crash, the load, the disk and the faults are left out from the end, as far
+ * as they are empty. The report of an older build ends after any field, and a later build may add
+ * more at the end. */
 #ifndef QH_GLUE_BASE_REPORT_H
 #define QH_GLUE_BASE_REPORT_H
 
@@ -26,9 +28,10 @@
 #define REPORT_DISK_SIZE 11u /* bytes */
 #define REPORT_LOAD_SIZE (1u + PARTITION_ID_SIZE)
 #define REPORT_CRASH_SIZE (CRASH_SIZE + 1u)
+#define REPORT_FLAGS_SIZE 4u
 #define REPORT_SIZE_MAX                                                                            \
     (29u + REPORT_DISK_SIZE + REPORT_LOAD_SIZE + CONDITION_SIZE_MAX + CONDITION_MEMBERS_SIZE_MAX + \
-     VERSION_LENGTH_MAX + CONDITION_FAULTS_SIZE_MAX + REPORT_CRASH_SIZE)
+     VERSION_LENGTH_MAX + CONDITION_FAULTS_SIZE_MAX + REPORT_CRASH_SIZE + REPORT_FLAGS_SIZE)
 #define REPORT_ROW_SIZE_MAX (24u + REPORT_SIZE_MAX)
 
 struct report {

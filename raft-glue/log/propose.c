@@ -518,12 +518,12 @@ struct propose_load propose_load(const struct propose *propose)
     struct propose_load load = {
         .changes_held = admit_holds(&propose->log, now_ms) ||
                         admit_holds(&propose->uplink, now_ms) || now_ms < propose->held_until_ms,
-        .condition = {.congested = now_ms < propose->congested_until_ms,
-                      .commits_slowly = admit_is_slow(&propose->log, now_ms)},
+        .congested = now_ms < propose->congested_until_ms,
+        .commits_slowly = admit_is_slow(&propose->log, now_ms),
     };
 
-    if (load.condition.congested) {
-        memcpy(load.condition.partition, propose->share.partition, PARTITION_ID_SIZE);
+    if (load.congested) {
+        memcpy(load.partition, propose->share.partition, PARTITION_ID_SIZE);
     }
     return load;
 }

@@ -173,7 +173,9 @@ void propose_expire(struct propose *propose);
 struct propose_load {
     /* Changes wait in a queue that moves, here or for this node at the leader. */
     bool changes_held;
-    struct condition_load condition;
+    bool congested; /* The node has lately had more changes than the line or the disks carry. */
+    uint8_t partition[PARTITION_ID_SIZE]; /* that has sent most of them; zeroes: none */
+    bool commits_slowly; /* The node leads, and its entries take seconds but are committed. */
 };
 struct propose_load propose_load(const struct propose *propose);
 

@@ -25,6 +25,7 @@ libqh_base_la_SOURCES = \
 	src/base/log.c src/base/log.h \
 	src/base/log_event.h \
 	src/base/node_kind.c src/base/node_kind.h \
+	src/base/node_flag.h \
 	src/base/peer_fault.h \
 	src/base/crash.c src/base/crash.h \
 	src/base/disk_state.c src/base/disk_state.h \

@@ -6,12 +6,14 @@ libqh_health_a_SOURCES = \
 	src/health/judge.h \
 	src/health/judge_crashes.c \
 	src/health/judge_disks.c \
+	src/health/judge_flags.c \
 	src/health/judge_links.c \
 	src/health/judge_nodes.c src/health/judge_progress.c \
 	src/health/judge_placement.c \
 	src/health/judge_refusals.c \
 	src/health/judge_regions.c \
 	src/health/judge_upkeep.c \
+	src/health/kinds.h \
 	src/health/links.c src/health/links.h \
 	src/health/outlook.c src/health/outlook.h \
 	src/health/roster.c src/health/roster.h \

@@ -40,10 +40,13 @@ static const struct plural {
      "wait some seconds; if this lasts, see its log"},
     {FINDING_DISK_FULL, "have almost full disks",
      "make space on the file system of its data directory"},
-    {FINDING_UNRECORDED, "cannot write their usage logs", NULL},
     {FINDING_NARROW_PATH, "have narrow paths, which drop large packets", NULL},
     {FINDING_FORGOTTEN, "had connections that the network forgot", NULL},
     {FINDING_CERTIFICATE, "have certificates that end soon or have ended", NULL},
+#define X(kind, name, degrades, alerts, errors, meaning, what, brief, plural, advice) \
+    {FINDING_##kind, plural, advice},
+    FINDING_FLAGS(X)
+#undef X
 };
 
 static const struct plural *find_plural(enum finding_kind kind)

@@ -10,6 +10,11 @@
 #include "base/text.h"
 #include "health/roster.h"
 
+bool facts_has_flag(const struct facts_node *node, enum node_flag flag)
+{
+    return node_flag_in(node->condition.flags, flag);
+}
+
 void facts_add_faults(struct facts_condition *condition, uint64_t nodes, uint32_t faults)
 {
     for (unsigned fault = 0; fault < PEER_FAULT_COUNT; fault++) {

@@ -9,6 +9,7 @@
 
 #include "base/disk_state.h"
 #include "base/limits.h"
+#include "base/node_flag.h"
 #include "base/node_kind.h"
 #include "base/peer_fault.h"
 
@@ -56,11 +57,8 @@ struct facts_condition {
     uint64_t forgotten;    /* the nodes to which the network has lately forgotten its connections */
     uint32_t failed_tests; /* a set of families (base/family.h) */
     uint32_t wrong_results; /* that its processor has computed since the node started */
-    bool unrecorded;        /* Writes to its usage log fail. */
-    bool overloaded;        /* It has lately refused requests for lack of time. */
-    bool congested;         /* It has lately had more changes than the line or the disks carry. */
-    char congested_by[PARTITION_NAME_LENGTH_MAX + 1]; /* the partition; "": not known */
-    bool commits_slowly; /* It leads, and its entries take seconds but are committed. */
+    uint32_t flags;         /* a set of base/node_flag.h; read it with facts_has_flag() */
+    char congested_by[PARTITION_NAME_LENGTH_MAX + 1]; /* with that flag, the partition or "" */
     enum facts_timing timing;
     struct facts_crash crash;
     uint64_t peers[PEER_FAULT_COUNT]; /* the nodes with which it finds each fault */
@@ -246,6 +244,8 @@ struct facts {
     unsigned partition_count;
     struct facts_partition partitions[PARTITIONS_MAX];
 };
+
+bool facts_has_flag(const struct facts_node *node, enum node_flag flag);
 
 /* Note a set of faults (base/peer_fault.h) for each of the @nodes. Those of later builds are
  * ignored. */

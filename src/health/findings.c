@@ -10,7 +10,7 @@ static const struct {
     const char *name;
     bool degrades;
 } kinds[] = {
-#define X(kind, name, degrades) [FINDING_##kind] = {name, degrades},
+#define X(kind, name, degrades, ...) [FINDING_##kind] = {name, degrades},
     FINDING_KINDS(X)
 #undef X
 };

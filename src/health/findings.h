@@ -6,86 +6,10 @@
 #include <stdbool.h>
 
 #include "health/facts.h"
-
-/* X(kind, name, degrades). The names are in JSON and in metrics, and never change. A cluster is not
- * healthy while it has a finding that degrades. The other findings are about upkeep: the nodes
- * work today, but an operator has to act. */
-#define FINDING_KINDS(X)                           \
-    X(NO_QUORUM, "no_quorum", true)                \
-    X(NO_LEADER, "no_leader", true)                \
-    X(NO_KEYS, "no_keys", true)                    \
-    X(HISTORY_LOST, "history_lost", true)          \
-    X(FORGED, "forged", true)                      \
-    X(HISTORY_DAMAGED, "history_damaged", true)    \
-    X(DUPLICATE, "duplicate", false)               \
-    X(REFUSED, "refused", true)                    \
-    X(REGION_LOST, "region_lost", true)            \
-    X(DOWN, "down", true)                          \
-    X(SILENT, "silent", true)                      \
-    X(HANGS, "hangs", true)                        \
-    X(CUT_OFF, "cut_off", true)                    \
-    X(DEAF, "deaf", true)                          \
-    X(LINK_CUT, "link_cut", true)                  \
-    X(LINK_ONE_WAY, "link_one_way", true)          \
-    X(NARROW_PATH, "narrow_path", true)            \
-    X(NO_PROGRESS, "no_progress", true)            \
-    X(UNRESOLVED, "unresolved", true)              \
-    X(UNREACHABLE_HERE, "unreachable_here", true)  \
-    X(UNRESOLVED_HERE, "unresolved_here", true)    \
-    X(LOCKED, "locked", true)                      \
-    X(DRAINED, "drained", true)                    \
-    X(STOPPING, "stopping", true)                  \
-    X(STALE, "stale", true)                        \
-    X(MAX_STALENESS, "max_staleness", true)        \
-    X(STARTING, "starting", true)                  \
-    X(JOINING, "joining", true)                    \
-    X(DEMOTING, "demoting", true)                  \
-    X(LEAVING, "leaving", true)                    \
-    X(LEFT_OUT, "left_out", true)                  \
-    X(CATCHING_UP, "catching_up", true)            \
-    X(BEHIND, "behind", true)                      \
-    X(DISK_STALLED, "disk_stalled", true)          \
-    X(DISK_FAULT, "disk_fault", true)              \
-    X(DOUBTFUL, "doubtful", true)                  \
-    X(NO_SPACE, "no_space", true)                  \
-    X(DISK_FULL, "disk_full", true)                \
-    X(UNRECORDED, "unrecorded", true)              \
-    X(STORE_FULL, "store_full", true)              \
-    X(SELF_TEST, "self_test", true)                \
-    X(WRONG_RESULTS, "wrong_results", true)        \
-    X(OVERLOADED, "overloaded", true)              \
-    X(CONGESTED, "congested", true)                \
-    X(FROZEN, "frozen", true)                      \
-    X(SECRETS_PENDING, "secrets_pending", true)    \
-    X(STOLEN, "stolen", true)                      \
-    X(CRASHED, "crashed", false)                   \
-    X(QUARANTINE, "quarantine", false)             \
-    X(FORGOTTEN, "forgotten", false)               \
-    X(FORWARDED, "forwarded", false)               \
-    X(RESERVE, "reserve", false)                   \
-    X(PREFERRED, "preferred", false)               \
-    X(REPAIR, "repair", false)                     \
-    X(INVARIANT, "invariant", false)               \
-    X(CERTIFICATE, "certificate", false)           \
-    X(CREDENTIAL_ENDS, "credential_ends", false)   \
-    X(CREDENTIAL_WEAK, "credential_weak", false)   \
-    X(CREDENTIAL_CLASH, "credential_clash", false) \
-    X(ISSUER_LATE, "issuer_late", false)           \
-    X(PIN_LAST_TRY, "pin_last_try", false)         \
-    X(ROTATION_OVERDUE, "rotation_overdue", false) \
-    X(GATEWAY, "gateway", false)                   \
-    X(GATEWAY_USERS, "gateway_users", false)       \
-    X(TIMING, "timing", false)                     \
-    X(CLOCKS, "clocks", false)                     \
-    X(VERSIONS, "versions", false)                 \
-    X(ROOM, "room", false)                         \
-    X(WORN_KEY, "worn_key", false)                 \
-    X(EXPOSURE, "exposure", false)                 \
-    X(BACKUP, "backup", false)                     \
-    X(AUDIT, "audit", false)
+#include "health/kinds.h"
 
 enum finding_kind {
-#define X(kind, name, degrades) FINDING_##kind,
+#define X(kind, ...) FINDING_##kind,
     FINDING_KINDS(X)
 #undef X
 };
@@ -95,9 +19,11 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also 25 for each node, one for each partition and gateway, and 53 for the cluster. */
-#define FINDINGS_MAX \
-    (FINDINGS_LINKS_MAX + 25u * NODES_MAX + PARTITIONS_MAX + FACTS_GATEWAYS_MAX + 53u)
+/* Also 25 and its flags for each node, one for each partition and gateway, and 53 for the cluster.
+ */
+#define FINDINGS_MAX                                                             \
+    (FINDINGS_LINKS_MAX + (25u + NODE_FLAG_COUNT) * NODES_MAX + PARTITIONS_MAX + \
+     FACTS_GATEWAYS_MAX + 53u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

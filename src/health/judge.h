@@ -38,6 +38,9 @@ const struct facts_node *judge_placement_successor(const struct judge *judge, ui
 void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
                            struct findings *findings);
 
+/* Add the finding of each flag that the node @index has raised. */
+void judge_flags(const struct facts *facts, int index, struct findings *findings);
+
 /* Name the recent crashes of the node @index, and its quarantine. */
 void judge_crashes(const struct facts *facts, int index, struct findings *findings);
 

@@ -374,27 +374,16 @@ static void judge_soundness(const struct facts_node *node, int index, struct fin
     }
 }
 
-static void judge_overload(const struct facts_node *node, int index, struct findings *findings)
-{
-    struct finding *finding = findings_add(
-        findings, FINDING_OVERLOADED, FINDING_WARNING, index,
-        "%s is overloaded, and delays or refuses the requests of its busiest users", node->name);
-
-    findings_advise(finding, "add nodes or processors, or send less; the metric "
-                             "quadhsm_operations_total shows the load of each partition");
-    findings_brief(finding, "%s overloaded", node->name);
-}
-
 /* Returns one congested node, if possible the leader, or -1. The others share its line. */
 static int find_congested(const struct facts *facts)
 {
     int leader = facts_leader(facts);
 
-    if (leader >= 0 && facts->nodes[leader].condition.congested) {
+    if (leader >= 0 && facts_has_flag(&facts->nodes[leader], NODE_FLAG_CONGESTED)) {
         return leader;
     }
     for (unsigned i = 0; i < facts->node_count; i++) {
-        if (facts->nodes[i].condition.congested) {
+        if (facts_has_flag(&facts->nodes[i], NODE_FLAG_CONGESTED)) {
             return (int)i;
         }
     }
@@ -438,9 +427,7 @@ void judge_nodes_condition(const struct facts *facts, int index, bool no_quorum,
     } else if (catching_up) {
         judge_catching_up(node, index, findings);
     }
-    if (node->condition.overloaded) {
-        judge_overload(node, index, findings);
-    }
+    judge_flags(facts, index, findings);
     if (find_congested(facts) == index) {
         judge_congestion(node, index, findings);
     }
@@ -490,18 +477,6 @@ static void judge_log(const struct judge *judge, int index)
     }
 }
 
-static void judge_usage_logs(const struct judge *judge)
-{
-    for (int i = 0; i < (int)judge->facts->node_count; i++) {
-        if (judge->facts->nodes[i].condition.unrecorded) {
-            warn(judge, i, FINDING_UNRECORDED,
-                 "cannot write its usage log, and refuses any use or hand-out that needs it",
-                 "cannot record uses",
-                 "see its log, and make space for its data directory or mend its disk");
-        }
-    }
-}
-
 static void judge_each(const struct judge *judge, uint64_t nodes)
 {
     for (int i = 0; i < (int)judge->facts->node_count; i++) {
@@ -542,6 +517,5 @@ void judge_nodes(const struct judge *judge)
     judge_each(judge, ~judge->outlook->replicas);
     judge_each(judge, judge->outlook->replicas);
     judge_disks_space(judge);
-    judge_usage_logs(judge);
     judge_forwarded(judge);
 }

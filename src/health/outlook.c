@@ -31,7 +31,7 @@ static bool commits_slowly(const struct facts *facts)
     int leader = facts_leader(facts);
 
     return leader >= 0 && facts->nodes[leader].connected &&
-           facts->nodes[leader].condition.commits_slowly;
+           facts_has_flag(&facts->nodes[leader], NODE_FLAG_COMMITS_SLOWLY);
 }
 
 bool outlook_can_store(const struct facts_node *node)
@@ -105,7 +105,7 @@ static uint64_t find_recording(const struct facts *facts, uint64_t serving, stru
         for (unsigned k = 0; k < facts->node_count; k++) {
             const struct facts_node *node = &facts->nodes[k];
 
-            if ((partition->uses_required && node->condition.unrecorded) ||
+            if ((partition->uses_required && facts_has_flag(node, NODE_FLAG_UNRECORDED)) ||
                 (partition->uses_all && (node->disk_blocks || node->condition.disk_wait_ms > 0))) {
                 able &= ~FACTS_BIT(k);
             }

@@ -375,7 +375,7 @@ def check_complete(rules, guide, header):
         if name not in tested or "`Quadhsm%s`" % name not in guide:
             sys.exit("Quadhsm%s needs a test and a row in the guide" % name)
     shown = set(re.findall(r'finding="(\w+)"', str([fault[2] for fault in FAULTS + JUDGED if fault[1]])))
-    for kind, degrades in re.findall(r'X\(\w+, "(\w+)", (\w+)\)', header):
+    for kind, degrades in re.findall(r'X\(\w+, "(\w+)", (\w+),', header):
         if "`%s`" % kind not in guide or (degrades == "true" and kind not in shown | NOT_ON_NODES):
             sys.exit("the finding %s needs a row in the guide and, if it degrades the cluster, an alert" % kind)
 

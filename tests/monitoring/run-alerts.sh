@@ -18,7 +18,7 @@ rules_fit() {
 
     for unit in minutes hours; do
         python3 "$here/alerts.py" "$unit" "$rules" "$top_srcdir/doc/guides/monitoring.md" \
-            "$top_srcdir/src/health/findings.h" >"$work/$unit.yml" && promtool test rules "$work/$unit.yml" || return 1
+            "$top_srcdir/src/health/kinds.h" >"$work/$unit.yml" && promtool test rules "$work/$unit.yml" || return 1
     done
 }
 

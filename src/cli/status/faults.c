@@ -145,6 +145,16 @@ static json_t *crash_json(const struct facts_crash *crash)
                      "other_causes", (json_int_t)crash->others);
 }
 
+/* Returns @object with a boolean for each flag. */
+static json_t *with_flags(uint32_t flags, json_t *object)
+{
+#define X(flag, name) \
+    (void)json_object_set_new(object, name, json_boolean(node_flag_in(flags, NODE_FLAG_##flag)));
+    NODE_FLAGS(X)
+#undef X
+    return object;
+}
+
 json_t *faults_condition_json(const struct facts *facts, const struct facts_node *node)
 {
     const struct facts_condition *condition = &node->condition;
@@ -152,18 +162,20 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
     if (!condition->known) {
         return json_null();
     }
-    return json_pack(
-        "{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:b, s:o, s:o, s:o}", "disk_wait_ms",
-        cli_json_nonzero(condition->disk_wait_ms), "catching_up", (int)condition->catching_up,
-        "catch_up_percent",
-        condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
-        "catch_up_left_s", cli_json_nonzero(condition->catch_up_left_s), "unheard",
-        names_json(facts, node->unheard), "unresolved", names_json(facts, condition->unresolved),
-        "forgotten", names_json(facts, condition->forgotten), "failed_tests",
-        families_json(condition->failed_tests), "wrong_results",
-        (json_int_t)condition->wrong_results, "overloaded", (int)condition->overloaded,
-        "peer_faults", peer_faults_json(facts, condition), "disk", disk_json(&condition->disk),
-        "crash", crash_json(&condition->crash));
+    return with_flags(
+        condition->flags,
+        json_pack("{s:o, s:b, s:o, s:o, s:o, s:o, s:o, s:o, s:I, s:o, s:o, s:o}", "disk_wait_ms",
+                  cli_json_nonzero(condition->disk_wait_ms), "catching_up",
+                  (int)condition->catching_up, "catch_up_percent",
+                  condition->catching_up ? json_integer(condition->catch_up_percent) : json_null(),
+                  "catch_up_left_s", cli_json_nonzero(condition->catch_up_left_s), "unheard",
+                  names_json(facts, node->unheard), "unresolved",
+                  names_json(facts, condition->unresolved), "forgotten",
+                  names_json(facts, condition->forgotten), "failed_tests",
+                  families_json(condition->failed_tests), "wrong_results",
+                  (json_int_t)condition->wrong_results, "peer_faults",
+                  peer_faults_json(facts, condition), "disk", disk_json(&condition->disk), "crash",
+                  crash_json(&condition->crash)));
 }
 
 /* ---- one node ---- */

@@ -142,6 +142,15 @@ static void fill_crash(const Quadhsm__NodeCrash *from, struct facts_crash *crash
     copy(crash->user, sizeof crash->user, from->user);
 }
 
+/* An older node sends only the fields. */
+static uint32_t flags_of(const Quadhsm__NodeCondition *from)
+{
+    return from->flags | node_flag_put(0, NODE_FLAG_UNRECORDED, from->unrecorded) |
+           node_flag_put(0, NODE_FLAG_OVERLOADED, from->overloaded) |
+           node_flag_put(0, NODE_FLAG_CONGESTED, from->congested) |
+           node_flag_put(0, NODE_FLAG_COMMITS_SLOWLY, from->commits_slowly);
+}
+
 void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int index)
 {
     struct facts_node *node = &facts->nodes[index];
@@ -154,10 +163,7 @@ void fill_condition(const Quadhsm__NodeCondition *from, struct facts *facts, int
         .catch_up_left_s = from->catch_up_left_s,
         .failed_tests = from->failed_tests,
         .wrong_results = from->wrong_results,
-        .unrecorded = from->unrecorded,
-        .overloaded = from->overloaded,
-        .congested = from->congested,
-        .commits_slowly = from->commits_slowly,
+        .flags = flags_of(from),
         .timing = (enum facts_timing)from->timing,
         .unresolved = find_all(facts, from->unresolved, from->n_unresolved),
         .forgotten = find_all(facts, from->forgotten, from->n_forgotten),

@@ -158,7 +158,7 @@ static void name_congestion(const struct request *request, const struct director
     const struct directory_partition *partition = NULL;
 
     if (peer != NULL && node->condition != NULL && node->condition->congested) {
-        partition = directory_partition(directory, peer->condition.load.partition);
+        partition = directory_partition(directory, peer->condition.congested_by);
     }
     if (partition != NULL && may_see(request, directory, partition)) {
         node->condition->congested_by = wire_string(partition->name);

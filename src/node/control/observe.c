@@ -78,10 +78,7 @@ static void add_condition(const struct replica_status *status, const struct repl
         .catch_up_left_s = from->catch_up_left_s,
         .failed_tests = from->failed_tests,
         .wrong_results = from->wrong_results,
-        .unrecorded = from->unrecorded,
-        .overloaded = from->overloaded,
-        .congested = from->load.congested,
-        .commits_slowly = from->load.commits_slowly,
+        .flags = from->flags,
         .timing = (enum facts_timing)from->timing,
         .unresolved = find_all(status, &from->unresolved),
         .forgotten = find_all(status, &from->forgotten),
@@ -95,11 +92,13 @@ static void add_condition(const struct replica_status *status, const struct repl
     member->unheard_known = member->connected; /* The last report of a silent node is old. */
 }
 
-static void name_congestion(const struct directory *directory, const struct condition_load *load,
+static void name_congestion(const struct directory *directory, const struct replica_condition *from,
                             struct facts_condition *condition)
 {
     const struct directory_partition *partition =
-        load->congested ? directory_partition(directory, load->partition) : NULL;
+        node_flag_in(from->flags, NODE_FLAG_CONGESTED)
+            ? directory_partition(directory, from->congested_by)
+            : NULL;
 
     if (partition != NULL) {
         (void)snprintf(condition->congested_by, sizeof condition->congested_by, "%s",
@@ -159,7 +158,7 @@ static void add_member(const struct node *node, const struct sample *sample,
     }
     if (peer->condition_known) {
         add_condition(status, &peer->condition, member);
-        name_congestion(directory, &peer->condition.load, &member->condition);
+        name_congestion(directory, &peer->condition, &member->condition);
         member->condition.crash =
             crash_names_describe(directory, &peer->condition.crash, peer->condition.crash_others);
     }

@@ -25,7 +25,7 @@ static void run(struct job *job)
         log_info("the node is no longer overloaded: refusals_since_start=%" PRIu64, load.refusals);
     }
     *logged = load.overloaded;
-    replica_set_overloaded(control_replica(job->control), load.overloaded);
+    replica_set_flag(control_replica(job->control), NODE_FLAG_OVERLOADED, load.overloaded);
 }
 
 const struct job_type overload_job = {.every_ms = 250, .state_size = sizeof(bool), .run = run};

@@ -107,9 +107,10 @@ static void run(struct job *job)
                   wrong);
         *logged = wrong;
     }
-    replica_set_soundness(control_replica(job->control), tests.failed, wrong,
-                          job->node->usage != NULL &&
-                              usage_judge(job->node->usage, &required) == QH_EUNRECORDED);
+    replica_set_soundness(control_replica(job->control), tests.failed, wrong);
+    replica_set_flag(control_replica(job->control), NODE_FLAG_UNRECORDED,
+                     job->node->usage != NULL &&
+                         usage_judge(job->node->usage, &required) == QH_EUNRECORDED);
 }
 
 const struct job_type soundness_job = {.every_ms = 250, .state_size = sizeof(unsigned), .run = run};

@@ -100,10 +100,11 @@ Quadhsm__NodeCondition *node_state_condition(const struct replica_status *status
     to->catch_up_left_s = from->catch_up_left_s;
     to->failed_tests = from->failed_tests;
     to->wrong_results = from->wrong_results;
-    to->unrecorded = from->unrecorded;
-    to->overloaded = from->overloaded;
-    to->congested = from->load.congested;
-    to->commits_slowly = from->load.commits_slowly;
+    to->flags = from->flags;
+    to->unrecorded = node_flag_in(from->flags, NODE_FLAG_UNRECORDED);
+    to->overloaded = node_flag_in(from->flags, NODE_FLAG_OVERLOADED);
+    to->congested = node_flag_in(from->flags, NODE_FLAG_CONGESTED);
+    to->commits_slowly = node_flag_in(from->flags, NODE_FLAG_COMMITS_SLOWLY);
     to->timing = from->timing;
     to->disk_space = from->disk.space;
     to->disk_free_mib = from->disk.free_mib;

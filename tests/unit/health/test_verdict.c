@@ -25,10 +25,10 @@ static void add_delay(char kind, unsigned index)
         node->condition.disk_wait_ms = PEER_FAULT_LATE_MS - 1;
         break;
     case 'c':
-        node->condition.commits_slowly = true;
+        node->condition.flags |= NODE_FLAG_BIT(NODE_FLAG_COMMITS_SLOWLY);
         break;
     case 'f':
-        node->condition.congested = true;
+        node->condition.flags |= NODE_FLAG_BIT(NODE_FLAG_CONGESTED);
         memcpy(node->condition.congested_by, "apps", sizeof "apps");
         break;
     case 'l':
@@ -501,14 +501,15 @@ START_TEST(keys_whose_uses_no_node_can_record_are_not_called_usable)
     ck_assert_ptr_nonnull(strstr(verdict.headline, "the audit rules stop some keys"));
 
     make_world("hhw");
-    world.nodes[0].drained = world.nodes[1].condition.unrecorded = true;
+    world.nodes[0].drained = true;
+    world.nodes[1].condition.flags = NODE_FLAG_BIT(NODE_FLAG_UNRECORDED);
     observe(0);
     facts.partition_count = 1;
     facts.partitions[0] = (struct facts_partition){.name = "p", .uses_required = true};
     verdict_judge(&facts, &verdict_default_limits, &verdict);
     ck_assert_ptr_nonnull(strstr(verdict.headline, "b cannot record uses"));
     ck_assert_int_eq(verdict.outlook.now, OUTLOOK_ALL);
-    facts.nodes[0].condition.unrecorded = true;
+    facts.nodes[0].condition.flags = NODE_FLAG_BIT(NODE_FLAG_UNRECORDED);
     verdict_judge(&facts, &verdict_default_limits, &verdict);
     ck_assert_int_eq(verdict.outlook.now, OUTLOOK_NOTHING);
 }
@@ -553,7 +554,7 @@ START_TEST(the_largest_cluster_with_the_most_faults_has_room)
                                                    .forgotten = 1,
                                                    .failed_tests = UINT32_MAX,
                                                    .wrong_results = 1,
-                                                   .overloaded = true};
+                                                   .flags = UINT32_MAX};
         for (unsigned k = i + 1; k < NODES_MAX; k++) {
             world.cut[i][k] = i > 0 || k < voters[_i] - 1;
         }

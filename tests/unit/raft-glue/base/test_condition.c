@@ -3,6 +3,7 @@
 
 #include <string.h>
 
+#include "base/node_flag.h"
 #include "raft-glue/base/report.h"
 #include "tests/lib/test.h"
 
@@ -87,11 +88,15 @@ START_TEST(a_value_above_its_limit_is_refused)
 }
 END_TEST
 
+#define UNRECORDED NODE_FLAG_BIT(NODE_FLAG_UNRECORDED)
+#define OVERLOADED NODE_FLAG_BIT(NODE_FLAG_OVERLOADED)
+#define LOAD (NODE_FLAG_BIT(NODE_FLAG_CONGESTED) | NODE_FLAG_BIT(NODE_FLAG_COMMITS_SLOWLY))
+
 START_TEST(the_fields_at_the_end_of_a_report_are_optional)
 {
     struct report report = {.condition_known = true, .confirmed = 9}, read;
     uint8_t bytes[REPORT_SIZE_MAX - CONDITION_FAULTS_SIZE_MAX - REPORT_DISK_SIZE -
-                  REPORT_LOAD_SIZE - REPORT_CRASH_SIZE];
+                  REPORT_LOAD_SIZE - REPORT_CRASH_SIZE - REPORT_FLAGS_SIZE];
     struct bytes_writer writer;
 
     report.condition = (struct replica_condition){.unheard.count = NODES_MAX,
@@ -100,8 +105,7 @@ START_TEST(the_fields_at_the_end_of_a_report_are_optional)
                                                   .failed_tests = 5,
                                                   .wrong_results = 7,
                                                   .timing = 2,
-                                                  .unrecorded = true,
-                                                  .overloaded = true};
+                                                  .flags = UNRECORDED | OVERLOADED};
     memset(report.condition.version, '9', VERSION_LENGTH_MAX);
     bytes_writer_init(&writer, bytes, sizeof bytes);
     report_encode(&report, &writer);
@@ -110,14 +114,14 @@ START_TEST(the_fields_at_the_end_of_a_report_are_optional)
     ck_assert(read.condition.failed_tests == 5 && read.condition.wrong_results == 7);
     ck_assert_uint_eq(read.condition.timing, 2);
     ck_assert_str_eq(read.condition.version, report.condition.version);
-    ck_assert(read.condition.unrecorded && read.condition.overloaded);
+    ck_assert_uint_eq(read.condition.flags, UNRECORDED | OVERLOADED);
     ck_assert(report_decode((struct bytes){bytes, sizeof bytes - 1}, &read));
-    ck_assert(read.condition.unrecorded && !read.condition.overloaded);
+    ck_assert_uint_eq(read.condition.flags, UNRECORDED);
     ck_assert(report_decode((struct bytes){bytes, sizeof bytes - 2}, &read));
-    ck_assert(!read.condition.unrecorded);
+    ck_assert_uint_eq(read.condition.flags, 0);
     bytes[sizeof bytes - 3] = '9'; /* a longer version is cut */
     ck_assert(report_decode((struct bytes){bytes, sizeof bytes}, &read));
-    ck_assert(!read.condition.unrecorded);
+    ck_assert_uint_eq(read.condition.flags, 0);
     ck_assert_str_eq(read.condition.version, report.condition.version);
     ck_assert(report_decode((struct bytes){bytes, sizeof bytes - VERSION_LENGTH_MAX - 4}, &read));
     ck_assert(read.condition.wrong_results == 7 && read.condition.timing == 0);
@@ -173,18 +177,17 @@ END_TEST
 START_TEST(a_report_ends_with_the_load_if_there_is_one)
 {
     struct report report = {.condition_known = true}, read;
-    const struct condition_load *load = &read.condition.load;
     uint8_t bytes[REPORT_SIZE_MAX];
     struct bytes_writer writer;
 
-    report.condition.load =
-        (struct condition_load){.congested = true, .partition = {7}, .commits_slowly = true};
+    report.condition.flags = LOAD;
+    report.condition.congested_by[0] = 7;
     bytes_writer_init(&writer, bytes, sizeof bytes);
     report_encode(&report, &writer);
     ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
-    ck_assert(load->congested && load->commits_slowly && load->partition[0] == 7);
+    ck_assert(read.condition.flags == LOAD && read.condition.congested_by[0] == 7);
     ck_assert(report_decode((struct bytes){bytes, writer.size - 1}, &read));
-    ck_assert(!load->congested && !load->commits_slowly);
+    ck_assert_uint_eq(read.condition.flags, 0);
 }
 END_TEST
 
@@ -205,9 +208,29 @@ START_TEST(a_report_ends_with_the_crash_if_there_is_one)
     ck_assert_uint_eq(read.condition.crash.count, 2);
     ck_assert_uint_eq(read.condition.crash.quarantine_ends_unix_s, 9);
     ck_assert_uint_eq(read.condition.crash_others, 3);
-    ck_assert(!read.condition.load.congested && read.condition.disk.fault == DISK_FAULT_NONE);
+    ck_assert(read.condition.flags == 0 && read.condition.disk.fault == DISK_FAULT_NONE);
     ck_assert(report_decode((struct bytes){bytes, writer.size - 1}, &read));
     ck_assert_uint_eq(read.condition.crash.count, 0);
+}
+END_TEST
+
+/* An older build stops reading before the word, and still gets the flags that it knows. */
+START_TEST(a_report_carries_each_flag_with_and_without_a_crash)
+{
+    struct report report = {.condition_known = true}, read;
+    uint8_t bytes[REPORT_SIZE_MAX];
+    struct bytes_writer writer;
+
+    report.condition.flags = NODE_FLAG_BIT(_i / 2) | NODE_FLAG_BIT(31);
+    report.condition.crash.count = (uint32_t)_i % 2;
+    bytes_writer_init(&writer, bytes, sizeof bytes);
+    report_encode(&report, &writer);
+    ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
+    ck_assert_uint_eq(read.condition.flags, report.condition.flags);
+    ck_assert_uint_eq(read.condition.crash.count, report.condition.crash.count);
+    ck_assert(report_decode((struct bytes){bytes, writer.size - REPORT_FLAGS_SIZE}, &read));
+    ck_assert_uint_eq(read.condition.flags, report.condition.flags & NODE_FLAGS_WITH_FIELDS);
+    ck_assert_uint_eq(read.condition.crash.count, report.condition.crash.count);
 }
 END_TEST
 
@@ -220,7 +243,7 @@ START_TEST(a_report_says_that_its_sender_is_held_back)
     bytes_writer_init(&writer, bytes, sizeof bytes);
     report_encode(&report, &writer);
     ck_assert(report_decode((struct bytes){bytes, writer.size}, &read));
-    ck_assert(read.condition.held_back && !read.condition.load.congested);
+    ck_assert(read.condition.held_back && read.condition.flags == 0);
 }
 END_TEST
 
@@ -235,6 +258,7 @@ TEST_MAIN()
     tcase_add_loop_test(tcase, a_value_above_its_limit_is_refused, 0, 2);
     tcase_add_test(tcase, the_fields_at_the_end_of_a_report_are_optional);
     tcase_add_test(tcase, a_report_says_that_its_sender_is_held_back);
+    tcase_add_loop_test(tcase, a_report_carries_each_flag_with_and_without_a_crash, 0, 64);
     tcase_add_test(tcase, a_report_has_the_faults_of_all_peers);
     tcase_add_test(tcase, a_report_ends_with_the_load_if_there_is_one);
     tcase_add_test(tcase, a_report_ends_with_the_crash_if_there_is_one);

@@ -132,7 +132,7 @@ static void congest(void)
         commit(1);
     }
     world.callbacks = 0;
-    ck_assert(propose_load(world.propose).condition.congested);
+    ck_assert(propose_load(world.propose).congested);
 }
 
 /* ---- the leader ---- */
@@ -162,7 +162,7 @@ START_TEST(urgent_changes_and_other_partitions_overtake_an_import)
     propose_written(world.propose);
     commit(4);
     ck_assert(is_stored(100) && is_stored(101));
-    ck_assert_uint_eq(propose_load(world.propose).condition.partition[0], IMPORT);
+    ck_assert_uint_eq(propose_load(world.propose).partition[0], IMPORT);
 }
 END_TEST
 

@@ -1,0 +1,180 @@
+/* The table of all findings. Whatever an application would notice has a row here. After a change,
+ * run scripts/health-tables, which writes the tables of doc/guides/monitoring.md and compares the
+ * rows with the alerts and the errors. */
+#ifndef QH_HEALTH_KINDS_H
+#define QH_HEALTH_KINDS_H
+
+/* X(kind, name, degrades, alerts, errors, meaning)
+ *
+ *   name      is in JSON and in metrics, and never changes.
+ *   degrades  A cluster is not healthy while it has such a finding. Rolling upgrades wait for that.
+ *   alerts    those of conf/monitoring/quadhsm.rules.yml that report the fault, without "Quadhsm".
+ *   errors    those of base/err.h that the fault can cause in a program, without "QH_".
+ *   meaning   is the Markdown for the manual. */
+#define FINDING_KINDS(X)                                                                           \
+    X(NO_QUORUM, "no_quorum", true, "NoMajority", "ENOQUORUM ETIMEOUT EUNKNOWN ENOTLEADER EBUSY",  \
+      "changes wait, because no connected majority can store them")                                \
+    X(NO_LEADER, "no_leader", true, "NoMajority", "ENOQUORUM ETIMEOUT EUNKNOWN ENOTLEADER EBUSY",  \
+      "changes wait for an election")                                                              \
+    X(NO_KEYS, "no_keys", true, "NoKeys", "ECONN ELOCKED ESTALE EUNRECORDED",                      \
+      "no node is ready, or [staleness or audit rules](rules.md) stop all partitions on all "      \
+      "nodes")                                                                                     \
+    X(MAX_STALENESS, "max_staleness", true, "NoMajority", "ESTALE",                                \
+      "a node has been cut off for longer than a partition allows, and refuses it; if no node is " \
+      "named, all nodes do")                                                                       \
+    X(HISTORY_LOST, "history_lost", true, "HistoryDamaged", "ENOTFOUND ESTALE",                    \
+      "the cluster has lost acknowledged changes")                                                 \
+    X(HISTORY_DAMAGED, "history_damaged", true, "HistoryDamaged", "ESTALE",                        \
+      "a node's log or records contradict the leader's")                                           \
+    X(FORGED, "forged", true, "HistoryDamaged", "", "a node has sent forged log entries")          \
+    X(REGION_LOST, "region_lost", true, "RegionDown", "ECONN ETIMEOUT EUNKNOWN",                   \
+      "nobody hears a region of several nodes, or all links between two such regions are cut")     \
+    X(DOWN, "down", true, "MemberDown", "ECONN ETIMEOUT EUNKNOWN", "nobody hears the node")        \
+    X(SILENT, "silent", true, "MemberDown", "ECONN ETIMEOUT EUNKNOWN",                             \
+      "nobody hears the node, but its connections stay open, as in a freeze")                      \
+    X(LINK_CUT, "link_cut", true, "LinkCut", "ENOQUORUM ETIMEOUT EUNKNOWN",                        \
+      "two live nodes cannot hear each other")                                                     \
+    X(LINK_ONE_WAY, "link_one_way", true, "LinkCut", "ENOQUORUM ETIMEOUT EUNKNOWN",                \
+      "the named node does not hear a peer that hears it")                                         \
+    X(DEAF, "deaf", true, "LinkCut", "ENOQUORUM ETIMEOUT EUNKNOWN",                                \
+      "the node sends, but receives nothing")                                                      \
+    X(REFUSED, "refused", true, "PeerRefused", "ENOQUORUM",                                        \
+      "the node's peers reach it, but [refuse "                                                    \
+      "it](../troubleshooting.md#a-node-that-its-peers-refuse)")                                   \
+    X(NARROW_PATH, "narrow_path", true, "PathNarrow", "ETIMEOUT EUNKNOWN",                         \
+      "the path from the node to a peer [drops large "                                             \
+      "packets](../requirements.md#network-and-mtu)")                                              \
+    X(HANGS, "hangs", true, "NodeHangs", "ETIMEOUT EUNKNOWN",                                      \
+      "the node's control thread, which runs Raft, is stuck")                                      \
+    X(DISK_STALLED, "disk_stalled", true, "DiskStalled", "EBUSY ETIMEOUT EUNKNOWN",                \
+      "a write to the node's disk does not finish")                                                \
+    X(DISK_FULL, "disk_full", true, "DiskLow", "",                                                 \
+      "the node's disk is [almost full](disk-space.md#the-levels), or full")                       \
+    X(NO_SPACE, "no_space", true, "NoSpace", "ENOSPACE",                                           \
+      "no majority of the voters has the space that it needs, so changes that grow the store are " \
+      "refused")                                                                                   \
+    X(DISK_FAULT, "disk_fault", true, "DiskFault", "ENOSPACE EIO ENOQUORUM",                       \
+      "the node [cannot write](disk-space.md#a-node-that-cannot-write), for example because its "  \
+      "disk is full or read-only")                                                                 \
+    X(DOUBTFUL, "doubtful", true, "MemberNotReady", "ESTALE",                                      \
+      "the node has returned with an older copy of its data or a doubtful count of starts; it "    \
+      "neither serves nor counts until a leader has caught it up")                                 \
+    X(CATCHING_UP, "catching_up", true, "MemberCatchingUp", "ESTALE",                              \
+      "the node is receiving changes that it has missed")                                          \
+    X(NO_PROGRESS, "no_progress", true, "NoProgress", "ENOQUORUM ETIMEOUT EUNKNOWN",               \
+      "the node answers, but for some seconds it has stored none of the leader's changes, or got " \
+      "no answer to its own")                                                                      \
+    X(BEHIND, "behind", true, "MemberBehind", "ESTALE",                                            \
+      "the node lacks at least 1,000 log entries")                                                 \
+    X(UNRESOLVED, "unresolved", true, "NamesUnresolved", "",                                       \
+      "the node cannot resolve the host names of its peers")                                       \
+    X(UNRESOLVED_HERE, "unresolved_here", true, "", "ECONN",                                       \
+      "the command cannot resolve the node's host name")                                           \
+    X(CUT_OFF, "cut_off", true, "", "ENOQUORUM ETIMEOUT EUNKNOWN",                                 \
+      "the command reaches the node, but its peers do not")                                        \
+    X(UNREACHABLE_HERE, "unreachable_here", true, "", "ECONN ETIMEOUT EUNKNOWN ETLS EPEER",        \
+      "its peers reach the node, but the command does not")                                        \
+    X(LOCKED, "locked", true, "NodeLocked", "ELOCKED",                                             \
+      "the node waits for its master key, and serves no applications")                             \
+    X(DRAINED, "drained", true, "MemberDrained", "ECANCELED",                                      \
+      "an officer has sent the applications to the other nodes")                                   \
+    X(STARTING, "starting", true, "MemberNotReady", "ESTALE EUNINITIALIZED",                       \
+      "the node is reading its log")                                                               \
+    X(STOPPING, "stopping", true, "MemberNotReady", "ECANCELED", "the node is about to end")       \
+    X(STALE, "stale", true, "MemberNotReady", "ESTALE",                                            \
+      "the node has old records, and serves no applications")                                      \
+    X(JOINING, "joining", true, "MemberNotReady", "", "a joined or promoted node awaits its role") \
+    X(DEMOTING, "demoting", true, "MemberNotReady", "", "a demoted node still votes")              \
+    X(LEAVING, "leaving", true, "MemberNotReady", "", "a removed node still counts as a voter")    \
+    X(LEFT_OUT, "left_out", true, "MemberNotReady", "ESTALE",                                      \
+      "the cluster was recovered without the node")                                                \
+    X(SELF_TEST, "self_test", true, "ComputesWrongly", "ESYSTEM",                                  \
+      "the node [failed a self-test](operating.md#self-tests-and-wrong-results)")                  \
+    X(WRONG_RESULTS, "wrong_results", true, "ComputesWrongly", "ESYSTEM",                          \
+      "the node's hardware computed wrong results, which it withheld")                             \
+    X(CONGESTED, "congested", true, "Congested", "EBUSY ETIMEOUT",                                 \
+      "changes fill the line or the disks, or did so in the last 5 seconds; the text names the "   \
+      "partition that sends most")                                                                 \
+    X(STORE_FULL, "store_full", true, "StoreFull", "ELIMIT",                                       \
+      "the store has reached its limit, so new objects are refused")                               \
+    X(FROZEN, "frozen", true, "Frozen", "EREFUSED",                                                \
+      "the cluster [refuses changes](backup.md#freeze-the-cluster)")                               \
+    X(STOLEN, "stolen", true, "StolenMember", "",                                                  \
+      "a member has the name or address of a [stolen host](reseal.md#stolen-hosts)")               \
+    X(SECRETS_PENDING, "secrets_pending", true, "SecretsPending", "",                              \
+      "the recovery secret or the unlock shares are [not handed "                                  \
+      "out](reseal.md#secrets-that-are-not-handed-out)")                                           \
+    X(PIN_LAST_TRY, "pin_last_try", false, "CredentialNeedsCare", "EPIN",                          \
+      "a client has one try left for a role's PIN, and [pkcs11-provider will not use "             \
+      "it](tls-servers.md#when-the-pin-is-changed)")                                               \
+    X(CRASHED, "crashed", false, "NodeCrashed", "ECRASHED",                                        \
+      "the node [has crashed](operating.md#a-request-that-crashes-nodes) in the last day")         \
+    X(QUARANTINE, "quarantine", false, "NodeCrashed", "ECRASHED",                                  \
+      "the node has crashed repeatedly, and refuses the request that was running")                 \
+    X(GATEWAY, "gateway", false, "GatewayMissing GatewayDown GatewayCutOff", "",                   \
+      "a known [gateway](#gateways) is missing")                                                   \
+    X(GATEWAY_USERS, "gateway_users", false, "GatewayLacksUsers", "EPERM",                         \
+      "users wait for the [successor of a revoked gateway](disasters.md#lost-a-gateway)")          \
+    X(CERTIFICATE, "certificate", false, "CertificateEnds", "ETLS",                                \
+      "a certificate is expiring, or has expired")                                                 \
+    X(BACKUP, "backup", false, "BackupsStopped BackupsNotCopied BackupCopyFailed", "",             \
+      "backups or their copies have stopped")                                                      \
+    X(ROOM, "room", false, "PartitionFull StoreFull", "ELIMIT",                                    \
+      "the objects of a partition, the clients or the store are near their limit")                 \
+    X(CREDENTIAL_ENDS, "credential_ends", false, "CredentialNeedsCare", "ETICKET",                 \
+      "a program's credential [is expiring](programs.md#before-a-credential-ends)")                \
+    X(CREDENTIAL_WEAK, "credential_weak", false, "CredentialNeedsCare", "",                        \
+      "a login has revealed a weak key")                                                           \
+    X(CREDENTIAL_CLASH, "credential_clash", false, "CredentialNeedsCare", "",                      \
+      "a login has revealed [two matching users](programs.md#certificates)")                       \
+    X(ISSUER_LATE, "issuer_late", false, "CredentialNeedsCare", "EPIN",                            \
+      "the keys of an issuer of JWTs are [not being "                                              \
+      "refreshed](issuers.md#refresh-the-keys-each-minute)")                                       \
+    X(ROTATION_OVERDUE, "rotation_overdue", false, "RotationOverdue", "",                          \
+      "a [scheduled rotation](rotation.md) is more than an hour late")                             \
+    X(AUDIT, "audit", false, "AuditNeedsExport AuditEventsLost AuditFullOfOfficers", "",           \
+      "the audit trail [needs an export](audit.md#how-long-events-are-kept), dropped unexported "  \
+      "events, or is filling with officer events")                                                 \
+    X(EXPOSURE, "exposure", false, "SecretsExposed", "",                                           \
+      "[a thief had](reseal.md#replace-what-the-thief-had) keys, PINs or credentials that are "    \
+      "neither replaced nor acknowledged")                                                         \
+    X(WORN_KEY, "worn_key", false, "KeyWorn", "",                                                  \
+      "a key that still encrypts has reached half its [AES-GCM "                                   \
+      "limit](rotation.md#the-limit-of-aes-gcm)")                                                  \
+    X(DUPLICATE, "duplicate", false, "PeerRefused", "",                                            \
+      "a [copy of the node](operating.md#copies-of-machines) was refused in the last 10 minutes")  \
+    X(FORGOTTEN, "forgotten", false, "", "",                                                       \
+      "[a firewall lost its state](operating.md#firewalls-between-nodes) in the last 10 minutes")  \
+    X(PREFERRED, "preferred", false, "LeaderNotPreferred", "",                                     \
+      "the leader is outside the first preferred region with a ready voter, or no voter in a "     \
+      "preferred region can lead")                                                                 \
+    X(FORWARDED, "forwarded", false, "", "",                                                       \
+      "the command reaches a node only at an unlisted address, as through `ssh -L`, and relies "   \
+      "on its report")                                                                             \
+    X(REPAIR, "repair", false, "RepairImpossible", "",                                             \
+      "repair is on, but no replica is ready to replace a voter")                                  \
+    X(CLOCKS, "clocks", false, "ClockWrong", "ECLOCK", "the nodes' clocks differ")                 \
+    X(VERSIONS, "versions", false, "", "EUNSUPPORTED", "the nodes' builds differ")                 \
+    X(TIMING, "timing", false, "", "", "the nodes' settings of `timing` differ")                   \
+    X(INVARIANT, "invariant", false, "", "", "the owner has [no way back](disasters.md)")          \
+    X(RESERVE, "reserve", false, "", "", "fewer nodes can fail than `--can-lose` asks for")        \
+    FINDING_FLAGS(X)
+
+/* The warnings that follow directly from the flag of base/node_flag.h with the same name. Their
+ * rows continue with: what, brief, plural, advice. The first two follow the node's name, and the
+ * plural follows "12 replicas". NAME in the advice stands for the node. */
+#define FINDING_FLAGS(X)                                                                           \
+    X(UNRECORDED, "unrecorded", true, "DiskLow", "EUNRECORDED",                                    \
+      "the node cannot write its usage log",                                                       \
+      "cannot write its usage log, and refuses any use or hand-out that needs it",                 \
+      "cannot record uses", "cannot write their usage logs",                                       \
+      "see its log, and make space for its data directory or mend its disk")                       \
+    X(OVERLOADED, "overloaded", true, "RefusesRequests Overloaded", "EBUSY ETIMEOUT",              \
+      "the node refuses requests that it cannot finish in time, or a flood keeps its queue long, " \
+      "or either happened in the last 10 seconds",                                                 \
+      "is overloaded, and delays or refuses the requests of its busiest users", "overloaded",      \
+      "are overloaded",                                                                            \
+      "add nodes or processors, or send less; the metric quadhsm_operations_total shows the load " \
+      "of each partition")
+
+#endif
