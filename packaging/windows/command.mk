@@ -4,7 +4,7 @@ PACKAGE += .:quadhsm.exe
 
 objects_in = $(patsubst $(top)/%.c,%.o,$(wildcard $(addprefix $(top)/,$(1:=.c))))
 POSIX := $(call objects_in,$(addprefix src/base/os/windows/,$(addsuffix _windows,account posix program staged stream terminal)))
-COMMAND := $(filter-out src/cli/term/typed.o src/cli/checkup/doctor.o src/cli/checkup/needs.o,$(call objects_in, \
+COMMAND := $(filter-out src/cli/term/typed.o src/cli/checkup/doctor.o src/health/needs.o,$(call objects_in, \
 	$(addprefix src/cli/,main checkup/* key/* keyfile/* manual/* object/* reach/* term/* use/* \
 		$(addprefix access/,client credentials grant reassign renewal) \
 		$(addprefix core/,ask cli control defaults early freshness node_socket outfile pace parallel pemfile question target variables) \

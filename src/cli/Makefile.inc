@@ -63,7 +63,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/bench/load.c src/cli/bench/load.h \
 	src/cli/checkup/checkup.c src/cli/checkup/checkup.h \
 	src/cli/checkup/doctor.c \
-	src/cli/checkup/needs.c src/cli/checkup/needs.h \
 	src/cli/checkup/nodes.c src/cli/checkup/nodes.h \
 	src/cli/checkup/report.c src/cli/checkup/report.h \
 	src/cli/checkup/survey.c src/cli/checkup/survey.h \
@@ -242,7 +241,6 @@ libqh_cli_a_SOURCES = \
 	src/cli/status/faults.c src/cli/status/faults.h \
 	src/cli/status/fill.c src/cli/status/fill.h \
 	src/cli/status/gather.c src/cli/status/gather.h \
-	src/cli/status/notices.c src/cli/status/notices.h \
 	src/cli/status/view.c src/cli/status/view.h \
 	src/cli/support/bundle.c src/cli/support/bundle.h \
 	src/cli/support/gather.c \

@@ -1,5 +1,7 @@
 noinst_LIBRARIES += libqh-health.a
 libqh_health_a_SOURCES = \
+	src/health/access.c src/health/access.h \
+	src/health/describe.c src/health/describe.h \
 	src/health/digest.c src/health/digest.h \
 	src/health/facts.c src/health/facts.h \
 	src/health/findings.c src/health/findings.h \
@@ -15,6 +17,8 @@ libqh_health_a_SOURCES = \
 	src/health/judge_upkeep.c \
 	src/health/kinds.h \
 	src/health/links.c src/health/links.h \
+	src/health/needs.c src/health/needs.h \
+	src/health/notices.c src/health/notices.h \
 	src/health/outlook.c src/health/outlook.h \
 	src/health/roster.c src/health/roster.h \
 	src/health/verdict.c src/health/verdict.h

@@ -19,7 +19,8 @@
 #define FACTS_BIT(index) (UINT64_C(1) << (index))
 _Static_assert(NODES_MAX <= 64, "a set of nodes has 64 bits");
 
-/* How a node answers clients. */
+/* How a node answers clients. From FACTS_UNINITIALIZED on, the order is that of Readiness in
+ * proto/quadhsm.proto. */
 enum facts_state {
     FACTS_UNASKED, /* The observer has not asked it. A witness is never asked. */
     FACTS_UNREACHABLE,

@@ -74,6 +74,16 @@ void findings_brief(struct finding *finding, const char *format, ...)
     TEXT_FORMAT(finding->brief, sizeof(finding->brief), format);
 }
 
+bool findings_have(const struct findings *findings, enum finding_kind kind)
+{
+    for (unsigned i = 0; i < findings->count; i++) {
+        if (findings->all[i].kind == kind) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void findings_sort(struct findings *findings)
 {
     for (unsigned i = 1; i < findings->count; i++) {

@@ -63,6 +63,8 @@ void findings_brief(struct finding *finding, const char *format, ...)
  * the text before the words of each command. */
 bool findings_need_leader(const char *text, const char *program);
 
+bool findings_have(const struct findings *findings, enum finding_kind kind);
+
 /* Put the worst findings first. The sort is stable. */
 void findings_sort(struct findings *findings);
 

@@ -1,6 +1,6 @@
-/* The table of all findings. Whatever an application would notice has a row here. After a change,
- * run scripts/health-tables, which writes the tables of doc/guides/monitoring.md and compares the
- * rows with the alerts and the errors. */
+/* The tables of all findings and notices. Whatever an application would notice has a row here.
+ * After a change, run scripts/health-tables, which writes the tables of doc/guides/monitoring.md
+ * and compares the rows with the alerts and the errors. */
 #ifndef QH_HEALTH_KINDS_H
 #define QH_HEALTH_KINDS_H
 
@@ -176,5 +176,20 @@
       "are overloaded",                                                                            \
       "add nodes or processors, or send less; the metric quadhsm_operations_total shows the load " \
       "of each partition")
+
+/* X(kind, name, meaning) for the notices of notices.h. The names are in JSON, and never change. */
+#define NOTICE_KINDS(X)                                                                            \
+    X(ZERO_IV, "zero_iv",                                                                          \
+      "a key that still encrypts has repeated an IV of zeroes with AES-GCM or AES-CCM")            \
+    X(ZERO_IV_MORE, "zero_iv_more", "there are more such keys than the status lists")              \
+    X(NO_LOGIN, "no_login", "keys can be used without a login")                                    \
+    X(EXTRACTABLE, "extractable", "keys can be exported")                                          \
+    X(HAND_OUT, "hand_out", "keys can be handed out to programs")                                  \
+    X(UNFIXED_KEYS, "unfixed_keys", "a partition lacks [the rule](rules.md) `fixed-keys`")         \
+    X(SHARED_PIN, "shared_pin", "a shared PIN can use all keys beside [limited users](rights.md)") \
+    X(KEYS_NOT_COUNTED, "keys_not_counted",                                                        \
+      "the client is no administrator's, or the nodes are too old to count keys")                  \
+    X(FORMAT_HELD, "format_held",                                                                  \
+      "a [hold](../upgrading.md#hold-the-format) has kept a newer format back for 14 days")
 
 #endif

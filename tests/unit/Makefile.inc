@@ -127,7 +127,6 @@ tests_unit_cli_bench_unit_LDADD = $(CLI_TEST_LIBS)
 
 UNIT_TESTS += tests/unit/cli/checkup/unit
 tests_unit_cli_checkup_unit_SOURCES = \
-	tests/unit/cli/checkup/test_needs.c \
 	tests/unit/cli/checkup/test_nodes.c
 tests_unit_cli_checkup_unit_LDADD = $(CLI_TEST_LIBS)
 
@@ -438,6 +437,7 @@ UNIT_TESTS += tests/unit/health/unit
 tests_unit_health_unit_SOURCES = \
 	tests/unit/health/model.c tests/unit/health/model.h \
 	tests/unit/health/test_disks.c \
+	tests/unit/health/test_needs.c \
 	tests/unit/health/test_outlook.c \
 	tests/unit/health/test_refusals.c \
 	tests/unit/health/test_roster.c \

@@ -1,16 +1,18 @@
-/* `quadhsm doctor` asks each node about its setup, and prints what needs.c makes of the answers. */
+/* `quadhsm doctor` asks each node about its setup, and prints what health/needs.h makes of the
+ * answers. */
 #include <string.h>
 
 #include "base/os/system.h"
 #include "cli/checkup/checkup.h"
-#include "cli/checkup/needs.h"
+#include "cli/checkup/survey.h"
 #include "cli/core/ask.h"
 #include "cli/core/parallel.h"
 #include "cli/login/kept.h"
 #include "cli/login/login.h"
+#include "cli/status/faults.h"
 #include "cli/status/fill.h"
 #include "cli/status/gather.h"
-#include "cli/status/notices.h"
+#include "health/needs.h"
 
 static const char older[] = "the node runs an older version; upgrade it";
 static const char withheld[] = "this client may not see it; use an administrator's client";
@@ -22,7 +24,7 @@ static const char officers_older[] =
 
 static void take_setup(struct needs_facts *facts, unsigned index, const Quadhsm__Setup *setup)
 {
-    facts->unlock[index].place = setup->unlock;
+    facts->unlock[index].place = (enum needs_place)setup->unlock;
     facts->unlock[index].place_unknown = setup->withheld ? withheld : NULL;
     /* The node that gave the cluster's facts has the newest records. */
     if (facts->officers_unknown != NULL || facts->cluster.nodes[index].self) {
@@ -151,12 +153,27 @@ static void ask_anchor(const struct quadhsm *handle, struct needs_facts *facts)
     survey_close(&survey);
 }
 
+static void notice_loose_keys(const Quadhsm__LooseKeys *told, struct notices_sink sink)
+{
+    const struct notices_loose loose = {
+        .partition = told->partition,
+        .no_login = told->no_login,
+        .extractable = told->extractable,
+        .hand_out = told->hand_out,
+        .unfixed = told->unfixed,
+        .limits_users = told->limits_users,
+        .shared_co = (told->shared_pins & 1u << QUADHSM__ROLE__ROLE_CO) != 0,
+        .shared_cu = (told->shared_pins & 1u << QUADHSM__ROLE__ROLE_CU) != 0,
+    };
+
+    notices_of_loose_keys(&loose, sink);
+}
+
 /* The node that gave the cluster's facts has the newest records, but may be too old to count. */
 static json_t *gather_notices(const struct asking *asking)
 {
-    json_t *notices = notices_of_zero_ivs(&asking->cluster->zero_ivs);
-    JSON_SCOPED json_t *hold = notices_of_hold(asking->cluster);
-    JSON_SCOPED json_t *loose = NULL;
+    json_t *notices = faults_notices_json(asking->cluster);
+    struct notices_sink sink = faults_notices_sink(notices);
     const Quadhsm__Setup *best = NULL;
 
     for (unsigned i = 0; i < asking->cluster->node_count; i++) {
@@ -168,9 +185,13 @@ static json_t *gather_notices(const struct asking *asking)
             best = setup;
         }
     }
-    loose = notices_of_loose_keys(best);
-    (void)json_array_extend(notices, loose);
-    (void)json_array_extend(notices, hold);
+    if (best == NULL) {
+        notices_of_uncounted_keys(sink);
+    }
+    for (size_t i = 0; best != NULL && i < best->n_loose; i++) {
+        notice_loose_keys(best->loose[i], sink);
+    }
+    notices_of_hold(asking->cluster, sink);
     return notices;
 }
 
@@ -283,7 +304,7 @@ static int report(const struct output *output, const struct needs_facts *facts, 
     json_t *checks = json_array(), *lost = json_array();
 
     for (unsigned i = 0; i < facts->cluster.node_count; i++) {
-        if (facts->unlock[i].place == QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST) {
+        if (facts->unlock[i].place == NEEDS_PLACE_LOST) {
             (void)json_array_append_new(lost, cli_json_text(facts->cluster.nodes[i].name));
         }
     }
@@ -303,7 +324,7 @@ static int report(const struct output *output, const struct needs_facts *facts, 
             print_result(output, &result);
         }
     }
-    notices_print(notices, output);
+    faults_print_notices(notices, output);
     (void)output_result(output,
                         json_pack("{s:o, s:s, s:o, s:o, s:O}", "cluster",
                                   cli_json_text(facts->cluster.cluster), "status",

@@ -215,25 +215,6 @@ static Quadhsm__Role user_role(const Quadhsm__Slot *slot, const struct client_co
     return cu ? QUADHSM__ROLE__ROLE_CU : QUADHSM__ROLE__ROLE_CO;
 }
 
-/* Only a login shows whether a user exists, and a login without the password would cost a try. */
-static void judge_user(struct checkup_report *report, const Quadhsm__Slot *slot, const char *role,
-                       const char *user)
-{
-    report->user_unchecked = true;
-    if (strcmp(user, "co") == 0 || strcmp(user, "cu") == 0) {
-        checkup_report_add(report, "partition", FINDING_WARNING,
-                           "to choose the role, write \"user:\" indented below \"pkcs11:\"",
-                           "%s: \"user: %s\" at the top level means a user with this name, not the "
-                           "role; logins fail unless %s has such a user",
-                           slot->name, user, role);
-    } else {
-        checkup_report_add(report, "partition", FINDING_OK, NULL,
-                           "%s: this client may log in as %s; whether the user %s exists and may "
-                           "log in is not checked: see `quadhsm user list`",
-                           slot->name, role, user);
-    }
-}
-
 static bool is_closed(const struct survey *survey, const char *name)
 {
     for (unsigned i = 0; i < PARTITIONS_MAX; i++) {
@@ -244,68 +225,29 @@ static bool is_closed(const struct survey *survey, const char *name)
     return false;
 }
 
-static void judge_wrong_pins(struct checkup_report *report, const Quadhsm__Slot *slot,
-                             const char *role, uint32_t left, uint32_t tries)
-{
-    char advice[FINDING_TEXT_ROOM] = "correct the PIN in the application before it locks the role";
-
-    if (left == 1) {
-        (void)snprintf(advice, sizeof advice,
-                       "pkcs11-provider tries no PIN on the last try; correct the PIN, and have po "
-                       "run `quadhsm role unlock --partition %s --role %s`",
-                       slot->name, role);
-    }
-    checkup_report_add(report, "partition", FINDING_WARNING, advice,
-                       "%s: a wrong PIN of %s was given, and %u of %u tries are left%s", slot->name,
-                       role, left, tries, left == 1 ? ", so the PIN is on its last try" : "");
-}
-
 static void judge_slot(struct checkup_report *report, const Quadhsm__Slot *slot,
                        const struct client_config *config, const struct survey *survey)
 {
-    bool served = is_served(survey, slot->name);
     Quadhsm__Role role = user_role(slot, config);
-    const char *word = cli_role_word((int)role);
     bool cu = role == QUADHSM__ROLE__ROLE_CU;
-    uint32_t tries = cu ? slot->cu_tries : slot->co_tries;
-    uint32_t left = cu ? slot->cu_tries_left : slot->co_tries_left;
+    const struct access_facts facts = {
+        .partition = slot->name,
+        .role = cli_role_word((int)role),
+        .user = config->user_name,
+        .closed = is_closed(survey, slot->name),
+        .served = is_served(survey, slot->name),
+        .unrecorded = slot->unrecorded,
+        .allowed = slot->roles == 0 || (slot->roles & 1u << role) != 0,
+        .has_pin = cu ? slot->cu_ready : slot->co_ready,
+        .tries = cu ? slot->cu_tries : slot->co_tries,
+        .tries_left = cu ? slot->cu_tries_left : slot->co_tries_left,
+    };
+    struct access_verdict verdict;
 
-    if (is_closed(survey, slot->name)) {
-        checkup_report_add(report, "partition", FINDING_CRITICAL, "see `quadhsm partition show`",
-                           "%s: no key can be used, because it is still being restored",
-                           slot->name);
-    } else if (!served && slot->unrecorded) {
-        checkup_report_add(report, "partition", FINDING_CRITICAL,
-                           "mend the disks of these nodes; see `quadhsm cluster status`",
-                           "%s: uses or hand-outs of keys fail, because no node can record them",
-                           slot->name);
-    } else if (!served) {
-        checkup_report_add(
-            report, "partition", FINDING_CRITICAL,
-            "connect these nodes to a majority of the voters; see `quadhsm cluster status`",
-            "%s: no key can be used, because no node has heard from a majority within its "
-            "max-staleness",
-            slot->name);
-    } else if (slot->roles != 0 && (slot->roles & 1u << role) == 0) {
-        checkup_report_add(report, "partition", FINDING_WARNING,
-                           "change \"user:\" under \"pkcs11:\" in the configuration, or have an "
-                           "administrator run `quadhsm client grant`",
-                           "%s: this client may not log in as %s", slot->name, word);
-    } else if (config->user_name[0] != '\0') {
-        judge_user(report, slot, word, config->user_name);
-    } else if (!(cu ? slot->cu_ready : slot->co_ready)) {
-        checkup_report_add(report, "partition", FINDING_WARNING, output_hint(QH_ENOPIN),
-                           "%s: applications log in as %s, which has no PIN", slot->name, word);
-    } else if (tries > 0 && left == 0) {
-        checkup_report_add(report, "partition", FINDING_WARNING, output_hint(QH_EPINLOCKED),
-                           "%s: applications log in as %s, which is locked after wrong PINs",
-                           slot->name, word);
-    } else if (left < tries) {
-        judge_wrong_pins(report, slot, word, left, tries);
-    } else {
-        checkup_report_add(report, "partition", FINDING_OK, NULL,
-                           "%s: applications log in with the PIN of %s", slot->name, word);
-    }
+    access_judge(&facts, &verdict);
+    report->user_unchecked = report->user_unchecked || verdict.user_unchecked;
+    checkup_report_add(report, "partition", verdict.level,
+                       verdict.level != FINDING_OK ? verdict.advice : NULL, "%s", verdict.what);
 }
 
 static int compare_names(const void *left, const void *right)
@@ -404,9 +346,9 @@ void checkup_nodes_judge(struct checkup_report *report, const struct survey *sur
     for (size_t i = 0; i < survey->visit_count; i++) {
         judge_visit(report, &survey->visits[i], fault);
     }
-    if (survey->anchor == SURVEY_ANCHOR_FORMER) {
-        checkup_report_add(report, "authority", FINDING_WARNING, SURVEY_FORMER_ADVICE,
-                           "%s " SURVEY_FORMER_TEXT, config->ca);
+    if (survey->anchor == ACCESS_ANCHOR_FORMER) {
+        checkup_report_add(report, "authority", FINDING_WARNING, ACCESS_FORMER_ADVICE,
+                           "%s " ACCESS_FORMER_TEXT, config->ca);
     }
     judge_clock(report, survey);
     if (best == NULL) {

@@ -57,10 +57,10 @@ static void compare_anchors(struct survey *survey, const SSL *ssl)
     STACK_OF(X509) *anchors =
         X509_STORE_get1_all_certs(SSL_CTX_get_cert_store(SSL_get_SSL_CTX(ssl)));
 
-    for (int i = 0; i < sk_X509_num(anchors) && survey->anchor != SURVEY_ANCHOR_FORMER; i++) {
+    for (int i = 0; i < sk_X509_num(anchors) && survey->anchor != ACCESS_ANCHOR_FORMER; i++) {
         survey->anchor = is_former(sk_X509_value(anchors, i), SSL_get_peer_cert_chain(ssl))
-                             ? SURVEY_ANCHOR_FORMER
-                             : SURVEY_ANCHOR_CURRENT;
+                             ? ACCESS_ANCHOR_FORMER
+                             : ACCESS_ANCHOR_CURRENT;
     }
     sk_X509_pop_free(anchors, X509_free);
 }

@@ -6,25 +6,13 @@
 
 #include "client/cluster/handle.h"
 #include "client/net/probe_channel.h"
+#include "health/access.h"
 
 /* Further addresses are not asked. */
 #define SURVEY_VISITS_MAX (4u * NODES_MAX)
 
 /* The questions, in their order. */
 enum survey_question { SURVEY_PING, SURVEY_ENDPOINTS, SURVEY_SLOTS, SURVEY_QUESTIONS };
-
-/* The client's authorities as compared with a node's chain (crypto/pki/rollover.h). Among several
- * nodes the highest value counts. */
-enum survey_anchor {
-    SURVEY_ANCHOR_UNKNOWN, /* no handshake has succeeded */
-    SURVEY_ANCHOR_CURRENT,
-    SURVEY_ANCHOR_FORMER, /* one of them has a key that a reseal has replaced */
-};
-
-#define SURVEY_FORMER_TEXT \
-    "trusts a key that a reseal has replaced; anybody who has that key can pose as a node"
-#define SURVEY_FORMER_ADVICE \
-    "overwrite the file with the ca.crt of the last reseal, and restart the programs that use it"
 
 /* One address of an endpoint. */
 struct survey_visit {
@@ -61,7 +49,7 @@ struct survey {
     /* The visit with the newest slots then asks about each, and notes those being restored. */
     const struct survey_visit *asker;
     const Quadhsm__Slot *closed[PARTITIONS_MAX];
-    enum survey_anchor anchor;
+    enum access_anchor anchor;
 };
 
 /* Visit the seeds of @handle, and then the nodes that they list. If no seed answers, use the list

@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "base/duration.h"
 #include "base/explain.h"
 #include "cli/access/credentials.h"
 #include "cli/cluster/commands.h"
@@ -11,25 +10,13 @@
 #include "cli/core/ask.h"
 #include "cli/core/pemfile.h"
 #include "cli/status/faults.h"
+#include "health/describe.h"
 #include "health/digest.h"
 #include "health/facts.h"
 #include "wire/frame.h"
 #include "wire/kind.h"
 
 #define CLUSTER_ID_SIZE 16u
-
-/* A drained node refuses clients as a stopping one does. */
-static const char *state_name(const Quadhsm__NodeState *state)
-{
-    static const char *const names[] = {"uninitialized", "locked", "ready",
-                                        "stopping",      "stale",  "starting"};
-    unsigned index = (unsigned)state->readiness;
-
-    if (state->drained && state->readiness == QUADHSM__READINESS__READINESS_DRAINING) {
-        return "drained";
-    }
-    return index < sizeof(names) / sizeof(names[0]) ? names[index] : "unknown";
-}
 
 /* ---- status ---- */
 
@@ -81,9 +68,10 @@ static json_t *state_json(const Quadhsm__NodeState *state)
         "{s:o, s:o, s:s, s:s, s:b, s:b, s:o, s:I, s:I, s:I, s:I, s:I, s:o, s:o, s:o, s:o, s:I, "
         "s:o, s:o, s:b, s:I, s:b, s:o, s:b, s:o, s:b, s:s?, s:o, s:b, s:o, s:o, s:b, s:o, s:I}",
         "node", cli_json_text(state->node), "region", cli_json_text(state->region), "role",
-        node_kind_name(wire_kind(&state->base)), "state", state_name(state), "member",
-        (int)state->member, "leading", (int)state->leading, "leader", cli_json_text(state->leader),
-        "raft_id", (json_int_t)state->raft_id, "term", (json_int_t)state->term, "revision",
+        node_kind_name(wire_kind(&state->base)), "state",
+        describe_readiness(state->readiness, state->drained), "member", (int)state->member,
+        "leading", (int)state->leading, "leader", cli_json_text(state->leader), "raft_id",
+        (json_int_t)state->raft_id, "term", (json_int_t)state->term, "revision",
         (json_int_t)state->revision, "last_index", (json_int_t)state->last_index, "applied_index",
         (json_int_t)state->applied_index, "cluster", cli_json_text(state->cluster_name),
         "cluster_id", cli_json_hex(state->cluster.data, state->cluster.len), "unlock",
@@ -110,79 +98,6 @@ static void add_self_test(struct table *table, const Quadhsm__NodeState *state)
     } else if (state->passed_tests != 0) {
         table_pair(table, "self-test", STYLE_PLAIN, "%u families passed in %" PRIu32 " ms",
                    facts_count(state->passed_tests), state->tests_ms);
-    }
-}
-
-static void print_history(const struct cli *cli, const Quadhsm__NodeState *state)
-{
-    if (state->freeze_revision != 0) {
-        output_say(&cli->output,
-                   "frozen: the cluster refuses changes until `quadhsm cluster freeze --off`");
-    }
-    if (state->forged_by[0] != '\0') {
-        output_say(
-            &cli->output,
-            "%s sent forged log entries, which were refused: look at that machine, and remove "
-            "the node",
-            state->forged_by);
-    }
-    if (state->differs) {
-        output_say(
-            &cli->output,
-            "its records differ from the leader's, so it serves no clients: do what `quadhsm "
-            "cluster status` says, or run `quadhsm cluster recover` if no other data node is left");
-    }
-}
-
-/* Explain how the absence or state of the other nodes affects this node. */
-static void print_alone(const struct cli *cli, const Quadhsm__NodeState *state)
-{
-    /* A node that cannot write may have no connections, and a finding then names the cause. */
-    const char *alone = state->condition != NULL && state->condition->disk_fault != DISK_FAULT_NONE
-                            ? "it takes no part in the cluster while it cannot write"
-                            : "no majority of the voters answers";
-
-    if (state->left_out) {
-        output_say(
-            &cli->output,
-            "left out: the cluster was recovered without this node, so it serves no clients; stop "
-            "it, move its data directory away, and run `quadhsm node replace %s`",
-            state->node);
-    } else if (state->contradicted) {
-        output_say(&cli->output,
-                   "the others have lost changes that this node has: keep its directory, and "
-                   "see the node's log");
-    } else if (state->alone && (state->readiness == QUADHSM__READINESS__READINESS_LOCKED ||
-                                !node_kind_serves(wire_kind(&state->base)))) {
-        output_say(&cli->output, "alone: %s", alone);
-    } else if (state->alone) {
-        output_say(&cli->output,
-                   "alone: %s, so changes are refused; keys are used as of revision %" PRIu64,
-                   alone, state->revision);
-        if (state->heard_ms_ago > 0) {
-            char age[DURATION_TEXT_ROOM];
-
-            duration_text(state->heard_ms_ago / 1000u, age);
-            output_say(&cli->output,
-                       "it last heard from a majority %s ago, and refuses partitions whose maximum "
-                       "staleness is less",
-                       age);
-        }
-    }
-    if (state->alone && state->survivor != NULL) {
-        output_say(&cli->output, "its log ends with entry %" PRIu64 " of term %" PRIu64,
-                   state->last_index, state->survivor->last_term);
-    }
-    if (state->survivor != NULL && state->survivor->key_lost) {
-        output_say(&cli->output,
-                   "its key file is missing or was changed: put it back before you stop the node");
-    }
-    if (state->uncertain_entries > 0) {
-        output_say(
-            &cli->output,
-            "%" PRIu64
-            " entries of its log are not known to be committed: they count once a majority answers",
-            state->uncertain_entries);
     }
 }
 
@@ -235,7 +150,8 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
                node_kind_label(wire_kind(&state->base)), state->region);
     table_pair(&table, "state",
                good || !node_kind_serves(wire_kind(&state->base)) ? STYLE_GOOD : STYLE_WARN, "%s%s",
-               state_name(state), state->leading ? ", leads the cluster" : "");
+               describe_readiness(state->readiness, state->drained),
+               state->leading ? ", leads the cluster" : "");
     if (state->readiness != QUADHSM__READINESS__READINESS_UNINITIALIZED) {
         table_pair(&table, "cluster", STYLE_PLAIN, "%s%s", cluster,
                    state->member                              ? ""
@@ -265,8 +181,6 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     table_pair(&table, "version", STYLE_PLAIN, "%s, up %" PRIu64 " s", state->version,
                state->uptime_ms / 1000);
     table_print(&table, &cli->output, 0, false);
-    print_alone(cli, state);
-    print_history(cli, state);
     faults_print_node(state, &cli->output);
     if (state->waits_for[0] != '\0') {
         output_say(&cli->output, "waiting: %s", state->waits_for);

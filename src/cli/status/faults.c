@@ -6,6 +6,7 @@
 #include "base/family.h"
 #include "cli/core/cli.h"
 #include "cli/status/fill.h"
+#include "health/describe.h"
 #include "wire/kind.h"
 
 const char *faults_level_name(enum finding_level level)
@@ -14,6 +15,11 @@ const char *faults_level_name(enum finding_level level)
         [FINDING_OK] = "OK", [FINDING_WARNING] = "WARNING", [FINDING_CRITICAL] = "CRITICAL"};
 
     return names[level];
+}
+
+enum output_style faults_level_style(enum finding_level level)
+{
+    return level == FINDING_OK ? STYLE_GOOD : level == FINDING_WARNING ? STYLE_WARN : STYLE_BAD;
 }
 
 static json_t *name_json(const struct facts *facts, int index)
@@ -178,6 +184,52 @@ json_t *faults_condition_json(const struct facts *facts, const struct facts_node
                   crash_json(&condition->crash)));
 }
 
+/* ---- notices ---- */
+
+static void add_notice(void *array, const struct notices_entry *notice)
+{
+    json_t *object =
+        json_pack("{s:s, s:o, s:o, s:o*, s:s*, s:s*}", "notice", notice->name, "what",
+                  cli_json_text(notice->what), "advice", cli_json_text(notice->advice), "partition",
+                  notice->partition != NULL ? cli_json_text(notice->partition) : NULL, "object",
+                  notice->object, "role", notice->role);
+
+    if (notice->unit != NULL) {
+        (void)json_object_set_new(object, notice->unit, json_integer((json_int_t)notice->count));
+    }
+    (void)json_array_append_new(array, object);
+}
+
+struct notices_sink faults_notices_sink(json_t *array)
+{
+    return (struct notices_sink){add_notice, array};
+}
+
+json_t *faults_notices_json(const struct facts *facts)
+{
+    json_t *array = json_array();
+
+    notices_of_zero_ivs(&facts->zero_ivs, faults_notices_sink(array));
+    return array;
+}
+
+static void print_text(const struct output *output, const char *head, const json_t *text)
+{
+    char safe[NOTICES_TEXT_ROOM];
+
+    output_safe(json_string_value(text), json_string_length(text), safe, sizeof safe);
+    (void)fprintf(output->out, "%s%-7s%s  %s\n", output_style(output, STYLE_WARN), head,
+                  output_plain(output), safe);
+}
+
+void faults_print_notices(const json_t *notices, const struct output *output)
+{
+    for (size_t i = 0; !output->json && i < json_array_size(notices); i++) {
+        print_text(output, "notice", json_object_get(json_array_get(notices, i), "what"));
+        print_text(output, "", json_object_get(json_array_get(notices, i), "advice"));
+    }
+}
+
 /* ---- one node ---- */
 
 /* The node is the first of @facts. The others have only their names and their stalled disks. */
@@ -237,10 +289,41 @@ static const struct own *judge_own(const Quadhsm__NodeState *state)
     return &own;
 }
 
+static void say_line(const void *output, const char *line)
+{
+    output_say(output, "%s", line);
+}
+
+static void print_place(const Quadhsm__NodeState *state, const struct output *output)
+{
+    const struct describe_own own = {
+        .name = state->node,
+        .forged_by = state->forged_by,
+        .left_out = state->left_out,
+        .contradicted = state->contradicted,
+        .differs = state->differs,
+        .frozen = state->freeze_revision != 0,
+        .alone = state->alone,
+        .uses_keys = state->readiness != QUADHSM__READINESS__READINESS_LOCKED &&
+                     node_kind_serves(wire_kind(&state->base)),
+        .cannot_write = state->condition != NULL && state->condition->disk_fault != DISK_FAULT_NONE,
+        .revision = state->revision,
+        .heard_ms_ago = state->heard_ms_ago,
+        .uncertain_entries = state->uncertain_entries,
+        .survivor = state->survivor != NULL,
+        .key_lost = state->survivor != NULL && state->survivor->key_lost,
+        .last_index = state->last_index,
+        .last_term = state->survivor != NULL ? state->survivor->last_term : 0,
+    };
+
+    describe_own(&own, (struct describe_lines){say_line, output});
+}
+
 void faults_print_node(const Quadhsm__NodeState *state, const struct output *output)
 {
     const struct findings *findings = &judge_own(state)->findings;
 
+    print_place(state, output);
     for (unsigned i = 0; i < findings->count; i++) {
         if (!findings->all[i].covered) {
             output_say(output, "%s: %s", findings->all[i].what, findings->all[i].advice);

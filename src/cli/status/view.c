@@ -7,57 +7,10 @@
 #include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/status/faults.h"
-#include "cli/status/notices.h"
+#include "health/describe.h"
 #include "health/digest.h"
 #include "health/roster.h"
 #include "hsm/formats.h"
-
-/* ---- the state of a node ---- */
-
-static enum facts_state shown_state(const struct facts *facts, const struct facts_node *node)
-{
-    return node->state == FACTS_READY && facts_refuses_all(facts, node->majority_age_ms)
-               ? FACTS_STALE
-               : node->state;
-}
-
-static const char *readiness_text(const struct facts *facts, const struct facts_node *node)
-{
-    static const char *const texts[] = {
-        [FACTS_UNINITIALIZED] = "uninitialized",
-        [FACTS_LOCKED] = "locked",
-        [FACTS_READY] = "ready",
-        [FACTS_DRAINING] = "stopping",
-        [FACTS_STALE] = "stale",
-        [FACTS_STARTING] = "starting",
-    };
-
-    if (node->leaving) {
-        return "leaving the cluster";
-    }
-    if (node->left_out) {
-        return "left out";
-    }
-    if (!node_kind_serves(node->kind) || node->state == FACTS_UNASKED) {
-        return node->connected ? "connected" : "not connected";
-    }
-    if (node->drained && node->state == FACTS_DRAINING) {
-        return "drained";
-    }
-    if (!facts_answered(node)) {
-        return node->connected ? "unreachable from here" : "unreachable";
-    }
-    return texts[shown_state(facts, node)];
-}
-
-static enum output_style readiness_style(const struct facts *facts, const struct facts_node *node)
-{
-    if (node->left_out || (!node->connected && !facts_answered(node))) {
-        return STYLE_BAD;
-    }
-    return !node_kind_serves(node->kind) || shown_state(facts, node) == FACTS_READY ? STYLE_GOOD
-                                                                                    : STYLE_WARN;
-}
 
 /* ---- what the builds support ---- */
 
@@ -165,14 +118,9 @@ static void cell_lag(struct table *table, const struct facts *facts, const struc
     }
 }
 
-/* Returns what the node's role does not say, or "". */
-static const char *standing_text(const struct facts_node *node)
+static enum output_style state_style(const struct facts *facts, const struct facts_node *node)
 {
-    return node->leader              ? "leader"
-           : facts_is_joining(node)  ? "joining"
-           : facts_is_demoting(node) ? "still votes"
-           : facts_is_spare(node)    ? "spare"
-                                     : "";
+    return faults_level_style(describe_state(facts, node).level);
 }
 
 static void add_node_row(struct table *table, const struct facts *facts,
@@ -181,13 +129,13 @@ static void add_node_row(struct table *table, const struct facts *facts,
     const char *leader = output->utf8 ? "\xe2\x98\x85" : "*";
     const char *other = output->utf8 ? "\xe2\x97\x8f" : "-";
 
-    table_cell(table, readiness_style(facts, node), "%s", node->leader ? leader : other);
+    table_cell(table, state_style(facts, node), "%s", node->leader ? leader : other);
     table_cell(table, STYLE_BOLD, "%s", node->name);
     table_cell(table, node->leader ? STYLE_BOLD : STYLE_DIM, "%s",
-               standing_text(node)[0] != '\0' || node->kind == NODE_KIND_HSM
-                   ? standing_text(node)
+               describe_standing(node)[0] != '\0' || node->kind == NODE_KIND_HSM
+                   ? describe_standing(node)
                    : node_kind_name(node->kind));
-    table_cell(table, readiness_style(facts, node), "%s", readiness_text(facts, node));
+    table_cell(table, state_style(facts, node), "%s", describe_state(facts, node).text);
     cell_round_trip(table, node);
     if (facts_answered(node)) {
         table_cell(table, STYLE_PLAIN, "rev %" PRIu64, node->revision);
@@ -220,21 +168,6 @@ static void print_nodes(const struct facts *facts, uint64_t nodes, const struct 
     table_print(&table, output, 2, false);
 }
 
-/* Say why a replica is not ready. */
-static const char *trouble_text(const struct facts *facts, const struct facts_node *node)
-{
-    if (facts_disk_trouble(node) != NULL) {
-        return facts_disk_trouble(node);
-    }
-    if (node->condition.catching_up) {
-        return "catching up";
-    }
-    if (shown_state(facts, node) != FACTS_READY || node->left_out) {
-        return readiness_text(facts, node);
-    }
-    return facts_is_joining(node) ? "joining" : "cut off";
-}
-
 /* The replicas that are not ready come first, because a long list loses its end. */
 static void add_replicas_row(struct table *table, const struct facts *facts, uint64_t nodes,
                              uint64_t ready)
@@ -246,7 +179,7 @@ static void add_replicas_row(struct table *table, const struct facts *facts, uin
     for (unsigned i = 0; i < facts->node_count; i++) {
         if ((nodes & ~ready & FACTS_BIT(i)) != 0) {
             roster_add(&names, "%s (%s)", facts->nodes[i].name,
-                       trouble_text(facts, &facts->nodes[i]));
+                       describe_trouble(facts, &facts->nodes[i]));
         }
     }
     for (unsigned i = 0; i < facts->node_count; i++) {
@@ -333,18 +266,17 @@ print_line(const struct output *output, enum output_style style, const char *for
 static void print_findings(const struct facts *facts, const struct findings *findings,
                            const struct output *output)
 {
-    JSON_SCOPED json_t *notices = notices_of_zero_ivs(&facts->zero_ivs);
+    JSON_SCOPED json_t *notices = faults_notices_json(facts);
 
     for (unsigned i = 0; i < findings->count; i++) {
         struct finding entry;
 
         /* The versions have a line already. */
         if (digest_entry(facts, findings, i, &entry) && entry.kind != FINDING_VERSIONS) {
-            print_line(output, entry.level == FINDING_CRITICAL ? STYLE_BAD : STYLE_WARN, "%s: %s",
-                       entry.what, entry.advice);
+            print_line(output, faults_level_style(entry.level), "%s: %s", entry.what, entry.advice);
         }
     }
-    notices_print(notices, output);
+    faults_print_notices(notices, output);
 }
 
 void status_view_print(const struct facts *facts, const struct verdict *verdict,
@@ -406,8 +338,8 @@ void status_view_print_nodes(const struct facts *facts, const struct output *out
         table_cell(&table, STYLE_BOLD, "%s", node->name);
         table_cell(&table, STYLE_PLAIN, "%s", node->region);
         table_cell(&table, STYLE_PLAIN, "%s%s%s", node_kind_name(node->kind),
-                   standing_text(node)[0] != '\0' ? ", " : "", standing_text(node));
-        table_cell(&table, readiness_style(facts, node), "%s", readiness_text(facts, node));
+                   describe_standing(node)[0] != '\0' ? ", " : "", describe_standing(node));
+        table_cell(&table, state_style(facts, node), "%s", describe_state(facts, node).text);
         cell_round_trip(&table, node);
         table_cell(&table, STYLE_DIM, "%s", node->address);
     }
@@ -425,8 +357,9 @@ static json_t *node_json(const struct facts *facts, const struct facts_node *nod
         "s:o, s:o, s:o, s:b, s:o, s:b, s:b}",
         "node", cli_json_text(node->name), "version", cli_json_maybe_text(node->version), "region",
         cli_json_text(node->region), "role", node_kind_name(node->kind), "voter", node->voter,
-        "leader", node->leader, "connected", node->connected, "state", readiness_text(facts, node),
-        "round_trip_ms", reached ? json_real(node->round_trip_ms) : json_null(), "jitter_ms",
+        "leader", node->leader, "connected", node->connected, "state",
+        describe_state(facts, node).text, "round_trip_ms",
+        reached ? json_real(node->round_trip_ms) : json_null(), "jitter_ms",
         reached ? json_real(node->jitter_ms) : json_null(), "revision",
         reached ? json_integer((json_int_t)node->revision) : json_null(), "entries_behind",
         node->behind_known ? json_integer((json_int_t)node->entries_behind) : json_null(),
@@ -492,5 +425,5 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
         (json_int_t)facts->repair_after_s, "replicas", (int)facts_count(outlook->replicas),
         "replicas_ready", (int)facts_count(outlook->replicas_ready), "gateways",
         faults_gateways_json(facts), "master_key", faults_master_key_json(&facts->master_key),
-        "notices", notices_of_zero_ivs(&facts->zero_ivs), "format_held", (int)facts->format_held);
+        "notices", faults_notices_json(facts), "format_held", (int)facts->format_held);
 }

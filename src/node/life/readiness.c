@@ -2,6 +2,7 @@
 #include "node/life/readiness.h"
 
 #include "base/log.h"
+#include "health/describe.h"
 #include "node/control/control_private.h"
 #include "node/control/reserve.h"
 #include "node/control/wait.h"
@@ -131,20 +132,11 @@ static const char *membership_word(struct control *control, uint64_t now_ms)
 
 static const char *probe_word(struct control *control, uint64_t now_ms)
 {
-    switch (atomic_load(&control->node->readiness)) {
-    case QUADHSM__READINESS__READINESS_READY:
-        return membership_word(control, now_ms);
-    case QUADHSM__READINESS__READINESS_UNINITIALIZED:
-        return "uninitialized";
-    case QUADHSM__READINESS__READINESS_LOCKED:
-        return "locked";
-    case QUADHSM__READINESS__READINESS_DRAINING:
-        return control->state == CONTROL_STOPPING ? "stopping" : "drained";
-    case QUADHSM__READINESS__READINESS_STALE:
-        return "stale";
-    default:
-        return "starting";
-    }
+    int readiness = atomic_load(&control->node->readiness);
+
+    return readiness == QUADHSM__READINESS__READINESS_READY
+               ? membership_word(control, now_ms)
+               : describe_readiness((unsigned)readiness, control->state != CONTROL_STOPPING);
 }
 
 void readiness_tell_probes(struct control *control, uint64_t now_ms)

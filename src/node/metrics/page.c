@@ -9,6 +9,7 @@
 #include "base/role.h"
 #include "base/text.h"
 #include "base/version.h"
+#include "health/describe.h"
 #include "health/digest.h"
 #include "health/links.h"
 #include "health/roster.h"
@@ -48,14 +49,9 @@ static void put_text(const struct page *page, const char *before, const char *te
 
 /* ---- The verdict. */
 
-static bool has_finding(const struct page *page, enum finding_kind kind)
+static const char *style_of(enum finding_level level, const char *good)
 {
-    bool found = false;
-
-    for (unsigned i = 0; i < page->verdict->findings.count; i++) {
-        found = found || page->verdict->findings.all[i].kind == kind;
-    }
-    return found;
+    return level == FINDING_OK ? good : level == FINDING_WARNING ? "warn" : "bad";
 }
 
 static void find_locked(const struct directory *directory, struct roster *locked)
@@ -121,48 +117,14 @@ static void put_findings(const struct page *page)
 
 static void put_banner(const struct page *page)
 {
-    const struct verdict *verdict = page->verdict;
-    const char *style = "bad";
-    const char *text;
+    struct describe_word banner = {"This node belongs to no cluster yet", FINDING_WARNING};
 
-    if (!page->sample->member) {
-        style = "warn";
-        text = "This node belongs to no cluster yet";
-    } else if (verdict->outlook.refused > 0) {
-        text = verdict->outlook.now == OUTLOOK_NOTHING
-                   ? "No key can be used: without a majority, max-staleness refuses them all"
-                   : "Some keys cannot be used: without a majority, max-staleness refuses them";
-    } else if (verdict->outlook.now == OUTLOOK_NOTHING) {
-        text = "No node that can use keys answers this one";
-    } else if (verdict->health == VERDICT_NO_QUORUM) {
-        text = has_finding(page, FINDING_DISK_FAULT)
-                   ? "Keys can be used, but not changed: no majority can write to its disks"
-                   : "Keys can be used, but not changed: there is no majority";
-    } else if (has_finding(page, FINDING_NO_SPACE)) {
-        text = "Keys can be used and destroyed, but not made: the disks lack space";
-    } else if (verdict->outlook.now == OUTLOOK_KEYS) {
-        text = "Keys can be used, but not changed: no leader reaches a majority";
-    } else if (verdict->level == FINDING_CRITICAL) {
-        text = "The cluster needs an operator";
-    } else if (has_finding(page, FINDING_GATEWAY) || has_finding(page, FINDING_GATEWAY_USERS) ||
-               page->locked.length > 0) {
-        style = "warn";
-        text = "Keys can be used and changed, but some programs may be locked out or cut off";
-    } else if (verdict->health == VERDICT_DEGRADED) {
-        style = "warn";
-        text = verdict->outlook.replicas_ready != verdict->outlook.replicas &&
-                       verdict->outlook.answering == verdict->outlook.voters
-                   ? "Keys can be used and changed, but not every replica is ready"
-                   : "Everything works, with less in reserve";
-    } else if (verdict->level == FINDING_WARNING) {
-        style = "warn";
-        text = "Everything works, but something needs attention";
-    } else {
-        style = "good";
-        /* A witness cannot open the records of gateways, roles and backups. */
-        text = node_kind_serves(page->node->config->kind) ? "Everything works" : "All nodes work";
+    if (page->sample->member) {
+        banner = describe_cluster(page->facts, page->verdict,
+                                  node_kind_serves(page->node->config->kind));
     }
-    (void)fprintf(page->out, "<p class=\"banner %s\" role=\"status\">%s</p>", style, text);
+    (void)fprintf(page->out, "<p class=\"banner %s\" role=\"status\">%s</p>",
+                  style_of(banner.level, "good"), banner.text);
     if (observe_hangs(page->sample)) {
         put(page, "<p class=\"banner bad\">This node's control thread hangs. What follows is old. "
                   "Check the node's disk.</p>");
@@ -242,26 +204,16 @@ static void put_tag(const struct page *page, bool applies, const char *style, co
 /* @well is the markup for a node that is heard. */
 static void put_state(const struct page *page, const struct facts_node *node, const char *well)
 {
-    uint64_t bit = FACTS_BIT(node - page->facts->nodes);
+    struct describe_tags tags = describe_tags(page->facts, &page->links, node);
 
-    if ((page->links.hidden & bit) != 0) {
+    if ((page->links.hidden & FACTS_BIT(node - page->facts->nodes)) != 0) {
         put(page, " <small>not known here</small>");
         return;
     }
-    if (node->relayed ? (page->links.heard & bit) == 0 : !node->connected) {
-        put_tag(page, true, "bad", "not heard");
-        return;
+    put(page, tags.heard ? well : "");
+    for (unsigned i = 0; i < tags.count; i++) {
+        put_tag(page, true, style_of(tags.all[i].level, ""), tags.all[i].text);
     }
-    put(page, well);
-    put_tag(page, facts_is_joining(node), "warn", "joins");
-    put_tag(page, facts_is_demoting(node), "warn", "still votes");
-    put_tag(page, facts_is_spare(node), "", "spare");
-    put_tag(page, node->state == FACTS_LOCKED, "warn", "locked");
-    put_tag(page, facts_refused(page->facts, node->majority_age_ms, NULL) > 0, "warn", "too stale");
-    put_tag(page, node->condition.catching_up, "warn", "catching up");
-    put_tag(page, facts_disk_trouble(node) != NULL, "bad", facts_disk_trouble(node));
-    put_tag(page, node->disk_full && !facts_cannot_write(node), "warn", "disk almost full");
-    put_tag(page, node->drained, "warn", "drained");
 }
 
 static void put_node(const struct page *page, const struct facts_node *node)
@@ -381,7 +333,7 @@ static void put_upkeep(const struct page *page)
         put(page, "Gateways, roles and backups are known only to an unlocked node with keys. ");
     } else if (page->facts->backup_unix_s == 0) {
         put(page, "There is <b>no backup</b> yet. ");
-    } else if (!has_finding(page, FINDING_BACKUP)) {
+    } else if (!findings_have(&page->verdict->findings, FINDING_BACKUP)) {
         put_text(page, "The last backup is <b>", text, "</b> old. ");
     }
     if (!facts_versions(page->facts, text) && text[0] != '\0') {

@@ -8,23 +8,13 @@
 #include "base/version.h"
 #include "crypto/mech/check.h"
 #include "crypto/pki/pki.h"
+#include "health/describe.h"
 #include "hsm/formats.h"
 #include "node/disk/tls_cert.h"
 #include "node/control/observe.h"
 #include "node/jobs/soundness.h"
 #include "node/metrics/show.h"
 #include "node/object/use_batch.h"
-#include "proto/quadhsm.pb-c.h"
-
-/* The names that `quadhsm node status` uses, indexed by Readiness. */
-static const char *const states[] = {
-    [QUADHSM__READINESS__READINESS_UNINITIALIZED] = "uninitialized",
-    [QUADHSM__READINESS__READINESS_LOCKED] = "locked",
-    [QUADHSM__READINESS__READINESS_READY] = "ready",
-    [QUADHSM__READINESS__READINESS_DRAINING] = "stopping",
-    [QUADHSM__READINESS__READINESS_STALE] = "stale",
-    [QUADHSM__READINESS__READINESS_STARTING] = "starting",
-};
 
 static void show_state(const struct show *show)
 {
@@ -32,8 +22,8 @@ static void show_state(const struct show *show)
 
     promtext_family(show->text, "quadhsm_node_state", PROMTEXT_GAUGE,
                     "1 for the state that the node is in.");
-    for (unsigned i = 0; i < sizeof states / sizeof states[0]; i++) {
-        promtext_value(show->text, i == state, "state", states[i], NULL);
+    for (unsigned i = 0; i < DESCRIBE_READINESS_COUNT; i++) {
+        promtext_value(show->text, i == state, "state", describe_readiness(i, false), NULL);
     }
 }
 

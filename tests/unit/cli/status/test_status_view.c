@@ -5,7 +5,7 @@
 #include "base/clock.h"
 #include "base/clocks.h"
 #include "cli/status/fill.h"
-#include "cli/status/notices.h"
+#include "cli/status/faults.h"
 #include "cli/status/view.h"
 #include "tests/lib/test.h"
 
@@ -352,10 +352,10 @@ START_TEST(a_held_format_is_healthy_and_gets_a_notice_after_two_weeks)
     status_view_format(&view, verdict);
     ck_assert_str_eq(verdict, "format 1, held; format 2 waits for alpha (reads 1)");
     for (unsigned late = 0; late < 2; late++) {
-        json_t *notices;
+        json_t *notices = json_array();
 
         view.now_unix_s = 1000 + NOTICES_HOLD_DAYS * 86400u - 1 + late;
-        notices = notices_of_hold(&view);
+        notices_of_hold(&view, faults_notices_sink(notices));
         ck_assert_uint_eq(json_array_size(notices), late);
         json_decref(notices);
     }

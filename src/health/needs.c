@@ -1,5 +1,5 @@
 /* The table of what production needs. See needs.h. */
-#include "cli/checkup/needs.h"
+#include "health/needs.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -344,44 +344,41 @@ static void cure_unlock(const struct needs_facts *facts, bool alone, struct need
 
 /* The worst comes first. */
 static const struct {
-    Quadhsm__UnlockPlace place;
+    enum needs_place place;
     enum need_state state;
     const char *before, *after; /* the names of the nodes */
     const char *advice;         /* NULL: that of cure_unlock() */
     const char *pods; /* NULL: only a host has this fault, because a pod has its key in a Secret */
 } faults[] = {
-    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST, NEED_LACKING, "the key file of",
+    {NEEDS_PLACE_LOST, NEED_LACKING, "the key file of",
      " is unreadable or was changed, so a restart would fail",
      "put back the file of unlock.file, or else NODE.tls-key; without a copy, make a backup "
      "while the node runs, and replace the node",
      "put back the key in the pod's Secret, or the file on a host; without a copy, make a backup "
      "while the node runs, and replace the node"},
-    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK, NEED_LACKING, "the data directory of",
+    {NEEDS_PLACE_NO_DISK, NEED_LACKING, "the data directory of",
      " is in memory, so a reboot destroys the keys there",
      "on one node after the other: stop it, move the directory to a disk, and change data:",
      "give one node after the other a data volume on a disk, and replace it with `quadhsm node "
      "replace`"},
-    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE, NEED_LACKING,
-     "a reboot destroys the unlock key of",
+    {NEEDS_PLACE_VOLATILE, NEED_LACKING, "a reboot destroys the unlock key of",
      ", because its unlock.file, or else NODE.tls-key in the folder of state:, is in memory or "
      "among temporary files",
      NULL, NULL},
-    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK, NEED_LACKING,
-     "the unlock key is on the data disk of", ", so a copy of that disk opens all keys", NULL,
-     NULL},
-    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_TWO, NEED_LACKING, "a rekey is unfinished on",
+    {NEEDS_PLACE_DATA_DISK, NEED_LACKING, "the unlock key is on the data disk of",
+     ", so a copy of that disk opens all keys", NULL, NULL},
+    {NEEDS_PLACE_TWO, NEED_LACKING, "a rekey is unfinished on",
      ", so a second secret may open the keys there",
      "restart the node with the unlock section that the rekey printed, or withdraw it with "
      "`quadhsm node rekey` there",
      NULL},
-    {QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_UNKNOWN, NEED_UNKNOWN,
-     "cannot tell where the unlock key of",
+    {NEEDS_PLACE_UNKNOWN, NEED_UNKNOWN, "cannot tell where the unlock key of",
      " is: the node does not see which disks hold unlock.file and its data", NULL, NULL},
 };
 
 static void judge_unlock(const struct needs_facts *facts, struct need_result *result)
 {
-    uint64_t at[QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_DISK + 1] = {0}, unknown = 0;
+    uint64_t at[NEEDS_PLACE_NO_DISK + 1] = {0}, unknown = 0;
     unsigned count = 0;
     const char *why = NULL;
     char names[FACTS_TEXT_ROOM];
@@ -459,14 +456,14 @@ static void judge_timing(const struct needs_facts *facts, struct need_result *re
 
 static void judge_anchor(const struct needs_facts *facts, struct need_result *result)
 {
-    if (facts->cluster.master_key.reseals == 0 || facts->anchor == SURVEY_ANCHOR_CURRENT) {
+    if (facts->cluster.master_key.reseals == 0 || facts->anchor == ACCESS_ANCHOR_CURRENT) {
         say(result, NEED_MET, "this client trusts no former key of the authority");
-    } else if (facts->anchor == SURVEY_ANCHOR_UNKNOWN) {
+    } else if (facts->anchor == ACCESS_ANCHOR_UNKNOWN) {
         say(result, NEED_UNKNOWN, "cannot tell whether %s is current: see `quadhsm client check`",
             facts->ca_file);
     } else {
-        say(result, NEED_LACKING, "%s " SURVEY_FORMER_TEXT, facts->ca_file);
-        cure(result, "on each client, " SURVEY_FORMER_ADVICE, NULL, NULL);
+        say(result, NEED_LACKING, "%s " ACCESS_FORMER_TEXT, facts->ca_file);
+        cure(result, "on each client, " ACCESS_FORMER_ADVICE, NULL, NULL);
     }
 }
 

@@ -1,14 +1,25 @@
 /* Judges whether a cluster has what production needs, for `quadhsm doctor`. Each need is a row of
  * the table `needs`. Pure. Thread: any. */
-#ifndef QH_CLI_CHECKUP_NEEDS_H
-#define QH_CLI_CHECKUP_NEEDS_H
+#ifndef QH_HEALTH_NEEDS_H
+#define QH_HEALTH_NEEDS_H
 
-#include "cli/checkup/survey.h"
+#include "health/access.h"
 #include "health/verdict.h"
-#include "proto/quadhsm.pb-c.h"
 
 #define NEED_COMMANDS_MAX 3u
 #define NEED_TEXT_ROOM 1024u
+
+/* Where a node has its unlock key: UnlockPlace of proto/quadhsm.proto, with the same numbers. */
+enum needs_place {
+    NEEDS_PLACE_UNKNOWN,
+    NEEDS_PLACE_DATA_DISK,
+    NEEDS_PLACE_APART,
+    NEEDS_PLACE_NO_FILE,
+    NEEDS_PLACE_VOLATILE,
+    NEEDS_PLACE_LOST,
+    NEEDS_PLACE_TWO,
+    NEEDS_PLACE_NO_DISK,
+};
 
 /* The command's knowledge about the cluster. A field that ends in _unknown is NULL if the fields
  * after it are valid, and otherwise says why they are not. */
@@ -28,10 +39,10 @@ struct needs_facts {
     bool has_shares;                      /* false if that is not known */
     struct {
         const char *place_unknown;
-        Quadhsm__UnlockPlace place;
+        enum needs_place place;
     } unlock[NODES_MAX];       /* in the order of cluster.nodes */
     const char *ca_file;       /* of this client */
-    enum survey_anchor anchor; /* looked at only after a reseal */
+    enum access_anchor anchor; /* looked at only after a reseal */
     bool in_pod;               /* The command runs on Kubernetes. */
 };
 

@@ -1,5 +1,5 @@
 /* Tests what `quadhsm doctor` makes of the facts about a cluster. */
-#include "cli/checkup/needs.h"
+#include "health/needs.h"
 
 #include <ctype.h>
 #include <stdio.h>
@@ -151,12 +151,12 @@ END_TEST
 START_TEST(one_exposed_unlock_key_is_a_lack_and_a_witness_has_none)
 {
     lay_out("abC");
-    facts.unlock[0].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE;
-    facts.unlock[1].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_APART;
+    facts.unlock[0].place = NEEDS_PLACE_NO_FILE;
+    facts.unlock[1].place = NEEDS_PLACE_APART;
     facts.unlock[2].place_unknown = "it is never asked";
     ck_assert_int_eq(judge("unlock_key"), NEED_MET);
     facts.unlock[0].place_unknown = "it is down";
-    facts.unlock[1].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK;
+    facts.unlock[1].place = NEEDS_PLACE_DATA_DISK;
     ck_assert_int_eq(judge("unlock_key"), NEED_LACKING);
     ck_assert_ptr_nonnull(strstr(result.what, "disk of n2,"));
     ck_assert_ptr_nonnull(strstr(result.what, "cannot tell"));
@@ -166,11 +166,11 @@ END_TEST
 START_TEST(a_key_that_would_not_unlock_after_a_reboot_is_a_lack)
 {
     lay_out("ab");
-    facts.unlock[0].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK;
-    facts.unlock[1].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_VOLATILE;
+    facts.unlock[0].place = NEEDS_PLACE_DATA_DISK;
+    facts.unlock[1].place = NEEDS_PLACE_VOLATILE;
     ck_assert_int_eq(judge("unlock_key"), NEED_LACKING);
     ck_assert_ptr_nonnull(strstr(result.what, "a reboot destroys the unlock key of n2,"));
-    facts.unlock[0].place = QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_LOST;
+    facts.unlock[0].place = NEEDS_PLACE_LOST;
     ck_assert_int_eq(judge("unlock_key"), NEED_LACKING);
     ck_assert_ptr_nonnull(strstr(result.what, "of n1 is unreadable"));
     ck_assert_ptr_null(result.cure.commands[0]); /* A rekey needs the old file. */
@@ -180,7 +180,7 @@ END_TEST
 START_TEST(a_key_on_an_unknown_disk_has_a_cure_without_a_file)
 {
     lay_out("aB");
-    facts.unlock[0].place = (Quadhsm__UnlockPlace)99; /* of a newer node */
+    facts.unlock[0].place = (enum needs_place)99; /* of a newer node */
     ck_assert_int_eq(judge("unlock_key"), NEED_UNKNOWN);
     ck_assert_str_eq(result.alternative.commands[0], "quadhsm node rekey --method passphrase");
     lay_out("ab");
@@ -225,9 +225,8 @@ START_TEST(the_shipped_deploy_files_have_what_the_doctor_wants)
         node->condition.timing =
             config->cross_region ? FACTS_TIMING_CROSS_REGION : FACTS_TIMING_REGION;
         (void)snprintf(node->region, sizeof node->region, "%s", host->region);
-        facts.unlock[i].place = host->unlock.method == CONFIG_UNLOCK_MEMBER
-                                    ? QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_NO_FILE
-                                    : QUADHSM__UNLOCK_PLACE__UNLOCK_PLACE_DATA_DISK;
+        facts.unlock[i].place = host->unlock.method == CONFIG_UNLOCK_MEMBER ? NEEDS_PLACE_NO_FILE
+                                                                            : NEEDS_PLACE_DATA_DISK;
     }
     facts.has_recovery = config->recovery.out != NULL;
     facts.cluster.copy.unix_s = config->backups.to != NULL;
