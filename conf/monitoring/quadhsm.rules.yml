@@ -529,6 +529,16 @@ groups:
           summary: Role {{ $labels.role }}{{ with $labels.partition }} of partition {{ . }}{{ end }} is locked after wrong PINs
           action: Find out who tried. Then unlock it with "quadhsm role unlock".
 
+      - alert: QuadhsmUserLocked
+        expr: |
+          group by (cluster) (quadhsm:finding{finding="pin_locked"})
+            unless on (cluster) (quadhsm_role_locked == 1 or quadhsm_role_locked_clients > 0)
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: A user is locked after wrong passwords
+          action: Run "quadhsm cluster status" as an administrator, which names the user and the command that unlocks it.
+
       - alert: QuadhsmWrongPins
         expr: |
           sum by (cluster, partition) (increase(quadhsm_wrong_pins_total[5m])) > 10

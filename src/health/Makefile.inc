@@ -11,6 +11,7 @@ libqh_health_a_SOURCES = \
 	src/health/judge_flags.c \
 	src/health/judge_links.c \
 	src/health/judge_nodes.c src/health/judge_progress.c \
+	src/health/judge_pins.c \
 	src/health/judge_placement.c \
 	src/health/judge_refusals.c \
 	src/health/judge_regions.c \

@@ -154,7 +154,8 @@ static const char *critical_text(const struct verdict *verdict)
 
 static bool keeps_programs_out(const struct findings *findings)
 {
-    static const enum finding_kind kinds[] = {FINDING_GATEWAY, FINDING_GATEWAY_USERS};
+    static const enum finding_kind kinds[] = {FINDING_GATEWAY, FINDING_GATEWAY_USERS,
+                                              FINDING_PIN_LOCKED, FINDING_PIN_LAST_TRY};
     bool found = false;
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {

@@ -156,6 +156,19 @@ struct facts_zero_ivs {
     } keys[FACTS_ZERO_IVS_MAX];
 };
 
+/* The roles and users that wrong PINs have brought into one state, such as locked. */
+#define FACTS_PINS_MAX 8u
+struct facts_pins {
+    unsigned count, omitted;
+    struct facts_pin {
+        char partition[PARTITION_NAME_LENGTH_MAX + 1]; /* "": the role belongs to the cluster */
+        unsigned role;                                 /* as in base/role.h */
+        bool of_user;                            /* It is a named user, and not the shared PIN. */
+        char user[USER_NAME_LENGTH_MAX + 1];     /* "": the observer may not know it */
+        char client[CLIENT_NAME_LENGTH_MAX + 1]; /* for which the state holds; "": for all */
+    } all[FACTS_PINS_MAX];
+};
+
 /* The nodes send these in this order, so only append. */
 enum facts_concern {
     FACTS_CREDENTIAL_ENDS,
@@ -165,7 +178,6 @@ enum facts_concern {
     FACTS_GATEWAY_USERS,
     FACTS_COPY_FAILED,
     FACTS_ISSUER_LATE,
-    FACTS_PIN_LAST_TRY,
     FACTS_CONCERNS
 };
 struct facts_concerns {
@@ -234,6 +246,7 @@ struct facts {
     struct facts_worn worn;
     struct facts_zero_ivs zero_ivs; /* Only the command asks for them, and no verdict uses them. */
     struct facts_concerns concerns;
+    struct facts_pins locked_pins, last_tries;
     struct facts_gateways gateways;
     bool frozen;
     uint64_t freeze_revision; /* as in ClusterState; only the command knows it */

@@ -19,11 +19,11 @@ enum finding_level { FINDING_OK, FINDING_WARNING, FINDING_CRITICAL };
 
 /* One for each link between voters, of which there is one more during an exchange. */
 #define FINDINGS_LINKS_MAX ((VOTERS_MAX + 1u) * VOTERS_MAX / 2u)
-/* Also 25 and its flags for each node, one for each partition and gateway, and 53 for the cluster.
- */
-#define FINDINGS_MAX                                                             \
-    (FINDINGS_LINKS_MAX + (25u + NODE_FLAG_COUNT) * NODES_MAX + PARTITIONS_MAX + \
-     FACTS_GATEWAYS_MAX + 53u)
+/* Also 25 and its flags for each node, two for each partition, one for each gateway and PIN, and 53
+ * for the cluster. */
+#define FINDINGS_MAX                                                                  \
+    (FINDINGS_LINKS_MAX + (25u + NODE_FLAG_COUNT) * NODES_MAX + 2u * PARTITIONS_MAX + \
+     FACTS_GATEWAYS_MAX + 2u * FACTS_PINS_MAX + 53u)
 #define FINDING_TEXT_ROOM 384u
 #define FINDING_BRIEF_ROOM 160u
 #define FINDING_NO_NODE (-1)

@@ -21,6 +21,7 @@ struct judge {
 void judge_progress(const struct judge *judge);
 void judge_nodes(const struct judge *judge);
 void judge_links(const struct judge *judge);
+void judge_pins(const struct judge *judge);
 void judge_upkeep(const struct judge *judge);    /* certificates, clocks, room, backups, trail */
 void judge_placement(const struct judge *judge); /* only while changes work */
 /* Sum up the findings of judge_nodes() and judge_links() that have a whole region as their cause.

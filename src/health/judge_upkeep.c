@@ -114,9 +114,6 @@ static void judge_concerns(const struct judge *judge)
             {FINDING_ISSUER_LATE,
              "JWTs with a key that it lacks are refused; run `quadhsm issuer refresh` as "
              "its refresher, or name another one with `quadhsm issuer change`"},
-        [FACTS_PIN_LAST_TRY] = {FINDING_PIN_LAST_TRY,
-                                "pkcs11-provider then tries no PIN at all; correct the PIN in the "
-                                "application, then run `quadhsm role unlock`"},
         [FACTS_COPY_FAILED] = {FINDING_BACKUP,
                                "correct the cause, then repeat the copy there: `systemctl start "
                                "quadhsm-backup`, the CronJob, or `quadhsm backup copy`"},

@@ -104,6 +104,8 @@
     X(SECRETS_PENDING, "secrets_pending", true, "SecretsPending", "",                              \
       "the recovery secret or the unlock shares are [not handed "                                  \
       "out](reseal.md#secrets-that-are-not-handed-out)")                                           \
+    X(PIN_LOCKED, "pin_locked", false, "RoleLocked UserLocked", "EPINLOCKED",                      \
+      "wrong PINs have locked a role or a user, for one client or for all")                        \
     X(PIN_LAST_TRY, "pin_last_try", false, "CredentialNeedsCare", "EPIN",                          \
       "a client has one try left for a role's PIN, and [pkcs11-provider will not use "             \
       "it](tls-servers.md#when-the-pin-is-changed)")                                               \

@@ -364,6 +364,7 @@ void verdict_judge(const struct facts *facts, const struct verdict_limits *limit
     if (!verdict_changes_wait(verdict)) {
         judge_placement(&judge);
     }
+    judge_pins(&judge);
     judge_upkeep(&judge);
     findings_sort(findings);
     if (verdict->health == VERDICT_HEALTHY && is_degraded(findings)) {

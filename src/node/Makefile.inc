@@ -90,6 +90,7 @@ libqh_node_a_SOURCES = \
 	src/node/control/votes.c src/node/control/votes.h \
 	src/node/control/wait.c src/node/control/wait.h \
 	src/node/control/witnesses.c src/node/control/witnesses.h \
+	src/node/control/wrong_pins.c src/node/control/wrong_pins.h \
 	src/node/control/zero_iv.c src/node/control/zero_iv.h \
 	src/node/disk/async_io.c src/node/disk/async_io.h \
 	src/node/disk/boot.c src/node/disk/boot.h \

@@ -1,5 +1,6 @@
 #!/bin/bash
 # pkcs11-provider sends no PIN while a token reports its last try, so the owner must hear of that, and of the command that helps.
+# The same holds once a role or a user is locked.
 #
 # Not on production.sh: it tests only the words of commands, on one node.
 # Reads top_builddir. Ends with "N passed, N failed".
@@ -35,4 +36,39 @@ check "its finding has a name" says pin_last_try status --json
 run patiently role unlock --partition apps --role co --pin-file "$pins/po"
 check "that command ends the warning" says 'applications log in with the PIN of co' client check "${www[@]}"
 check "and the finding" not says pin_last_try status --json
+
+lock() { # OPTION...
+    fails_with 4 'is locked after' "$quadhsm" key list "${www[@]}" --pin-file "$work/old.pin" "$@"
+}
+follow_advice() { # of the status, as po
+    local -a command
+
+    read -ra command < <("$quadhsm" status | sed -n 's/^wrong PINs.*run .quadhsm \(.*\).$/\1/p')
+    patiently "${command[@]}" --pin-file "$pins/po"
+}
+
+run client_make mail apps
+run officer client enroll screen --monitor --out "$work/screen"
+run soon lock
+check "the status names a locked role, and stays healthy" says 'healthy: .*wrong PINs have locked co of apps' status
+check_refused "the check warns" 1 'WARNING: .*locked co of apps for client www' "$quadhsm" cluster check
+check "so does the doctor" says '^lacking +wrong PINs have locked co' doctor
+check "the application sees its own lock" says pin_locked status --json "${www[@]}"
+check "another application does not" not says pin_locked status --json --config "$work/mail/client.yaml"
+check "the node stays ready" node_control status alpha --ready
+run follow_advice
+check "the advice ends the lock" "$quadhsm" cluster check
+
+run patiently user add ann --role co --partition apps --pin-file "$pins/po" --new-password-file "$pins/cu"
+run soon lock --user ann
+check "an administrator gets the name of a locked user" says 'locked user ann of apps' status
+for client in screen www; do
+    check "$client learns of the lock" says 'locked a user of apps' status --json --config "$work/$client/client.yaml"
+    check "but not the name" not grep -w ann "$work/said"
+done
+run follow_advice
+check "the advice also ends that lock" "$quadhsm" cluster check
+run soon lock
+run officer client revoke www --yes
+check "the lock of a revoked client concerns nobody" "$quadhsm" cluster check
 finish

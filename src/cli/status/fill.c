@@ -341,6 +341,23 @@ static void fill_zero_ivs(const Quadhsm__ClusterState *state, struct facts_zero_
     }
 }
 
+static void fill_pins(const Quadhsm__PinList *list, struct facts_pins *pins)
+{
+    if (list == NULL) {
+        return;
+    }
+    for (size_t i = 0; i < list->n_pins && i < FACTS_PINS_MAX; i++) {
+        const Quadhsm__PinState *told = list->pins[i];
+        struct facts_pin *pin = &pins->all[pins->count++];
+
+        *pin = (struct facts_pin){.role = (unsigned)told->role, .of_user = told->of_user};
+        copy(pin->partition, sizeof(pin->partition), told->partition);
+        copy(pin->user, sizeof(pin->user), told->user);
+        copy(pin->client, sizeof(pin->client), told->client);
+    }
+    pins->omitted = list->omitted + (unsigned)(list->n_pins - pins->count);
+}
+
 static void fill_gateways(const Quadhsm__ClusterState *state, struct facts_gateways *gateways)
 {
     for (size_t i = 0; i < state->n_gateways && i < FACTS_GATEWAYS_MAX; i++) {
@@ -462,6 +479,8 @@ void fill_facts(const Quadhsm__ClusterState *state, const struct quadhsm_endpoin
     fill_nodes(state, endpoints, count, facts);
     fill_worn(state, &facts->worn);
     fill_zero_ivs(state, &facts->zero_ivs);
+    fill_pins(state->locked_pins, &facts->locked_pins);
+    fill_pins(state->last_tries, &facts->last_tries);
     fill_gateways(state, &facts->gateways);
     for (size_t i = 0; i < state->n_breaches && i < FACTS_BREACHES_MAX; i++) {
         struct facts_breach *breach = &facts->breaches[facts->breach_count++];

@@ -21,6 +21,7 @@
 #include "node/control/witnesses.h"
 #include "node/control/trail.h"
 #include "node/control/wear.h"
+#include "node/control/wrong_pins.h"
 #include "node/control/zero_iv.h"
 #include "node/disk/boot.h"
 #include "node/disk/place.h"
@@ -255,6 +256,52 @@ static QH_RESULT fill_concerns(const struct request *request, const struct direc
         }
     }
     return QH_OK;
+}
+
+/* Owns: the caller's message owns *@list, also after a failure. */
+static QH_RESULT tell_pins(const struct facts_pins *pins, Quadhsm__PinList **list)
+{
+    if (pins->count == 0) {
+        return QH_OK;
+    }
+    *list = wire_message_new(&quadhsm__pin_list__descriptor);
+    if (*list == NULL) {
+        return QH_ENOMEM;
+    }
+    (*list)->omitted = pins->omitted;
+    for (const struct facts_pin *pin = pins->all; pin < pins->all + pins->count; pin++) {
+        Quadhsm__PinState *told = request_append_message(&(*list)->pins, &(*list)->n_pins,
+                                                         &quadhsm__pin_state__descriptor);
+
+        if (told == NULL) {
+            return QH_ENOMEM;
+        }
+        told->partition = wire_string(pin->partition);
+        told->role = (Quadhsm__Role)pin->role;
+        told->of_user = pin->of_user;
+        told->user = wire_string(pin->user);
+        told->client = wire_string(pin->client);
+    }
+    return QH_OK;
+}
+
+static QH_RESULT fill_pins(const struct request *request, const struct directory *directory,
+                           Quadhsm__ClusterState *state)
+{
+    struct wrong_pins_reader reader = {.administers = request->origin == REQUEST_FROM_CONTROL ||
+                                                      request->admin};
+    struct facts_pins locked, last_tries;
+    enum qh_err err;
+
+    if (!sees_all(request, directory)) {
+        reader.application = directory_client(directory, request->fingerprint);
+        if (reader.application == NULL) {
+            return QH_OK;
+        }
+    }
+    wrong_pins_list(directory, reader, &locked, &last_tries);
+    err = tell_pins(&locked, &state->locked_pins);
+    return err == QH_OK ? tell_pins(&last_tries, &state->last_tries) : err;
 }
 
 static QH_RESULT fill_gateways(const struct request *request, const struct directory *directory,
@@ -649,6 +696,7 @@ static QH_RESULT fill_cluster(struct request *request)
                    fill_zero_ivs(request, directory, state) == QH_OK &&
                    fill_breaches(request, directory, &status, state) == QH_OK &&
                    fill_gateways(request, directory, state) == QH_OK &&
+                   fill_pins(request, directory, state) == QH_OK &&
                    fill_concerns(request, directory, state) == QH_OK
                ? fill_lists(request, directory, &status, state)
                : QH_ENOMEM;

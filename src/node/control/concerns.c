@@ -5,7 +5,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "base/role.h"
 #include "base/text.h"
 #include "hsm/directory_credential.h"
 #include "hsm/named.h"
@@ -195,59 +194,6 @@ static void say_late_issuers(const struct survey *survey, struct text *text)
     }
 }
 
-/* ---- PINs ---- */
-
-static const struct directory_client *find_client(const struct directory *directory,
-                                                  const uint8_t id[CLIENT_ID_SIZE])
-{
-    for (unsigned i = 0; i < directory->client_count; i++) {
-        if (memcmp(directory->clients[i].id, id, CLIENT_ID_SIZE) == 0) {
-            return &directory->clients[i];
-        }
-    }
-    return NULL;
-}
-
-/* Count the clients whose token has CKF_USER_PIN_FINAL_TRY or CKF_SO_PIN_FINAL_TRY for @role, and
- * word the first. A client without wrong PINs has it only if all have it. */
-static void count_last_tries(const struct directory *directory,
-                             const struct directory_partition *partition, enum hsm_role role,
-                             unsigned *count, struct text *text)
-{
-    const struct directory_logins *logins = &partition->roles[role].logins;
-    const struct logins_rule rule = {role, partition->tries, partition->tries_total};
-    const bool for_all = logins->failed > 0 && logins->failed + 1 == rule.tries_total;
-
-    if (for_all && (*count)++ == 0) {
-        text_add(text, "the PIN of %s in partition %s is on its last try for all clients",
-                 role_word(role, ""), partition->name);
-    }
-    for (unsigned i = 0; !for_all && i < logins->client_count; i++) {
-        const uint8_t *id = logins->clients[i].client;
-        const struct directory_client *client =
-            logins_tries_left(logins, &rule, id, 0) == 1 ? find_client(directory, id) : NULL;
-
-        if (client != NULL && (*count)++ == 0) {
-            text_add(text, "the PIN of %s in partition %s is on its last try for client %s",
-                     role_word(role, ""), partition->name, client->name);
-        }
-    }
-}
-
-static void say_last_tries(const struct directory *directory, struct text *text)
-{
-    unsigned count = 0;
-
-    for (unsigned i = 0; i < directory->partition_count; i++) {
-        for (enum hsm_role role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
-            count_last_tries(directory, &directory->partitions[i], role, &count, text);
-        }
-    }
-    if (count > 1) {
-        text_add(text, ", and %u more like it", count - 1);
-    }
-}
-
 /* ---- rotations ---- */
 
 /* Only the control thread uses it. */
@@ -331,8 +277,6 @@ void concerns_list(const struct node *node, struct facts_concerns *ret_concerns)
             say_waits(survey.directory, &text);
         } else if (i == FACTS_ISSUER_LATE) {
             say_late_issuers(&survey, &text);
-        } else if (i == FACTS_PIN_LAST_TRY) {
-            say_last_tries(survey.directory, &text);
         } else if (i == FACTS_COPY_FAILED) {
             last_copy_say_failure(node, &text);
         } else if (i == FACTS_ROTATION_OVERDUE && (partition = stuck_in(node)) != NULL) {

@@ -1,5 +1,5 @@
 /* Finds what will fail for programs unless an officer acts: credentials that end, are weak or
- * clash, users of revoked gateways, PINs on their last try, and scheduled rotations that do not
+ * clash, users of revoked gateways, and scheduled rotations that do not
  * happen. Thread: control. */
 #ifndef QH_NODE_CONTROL_CONCERNS_H
 #define QH_NODE_CONTROL_CONCERNS_H

@@ -235,6 +235,8 @@ static void gather(const struct node *node, const struct sample *sample, struct 
     facts->lost_revision = sample->lost_revision;
     facts->store_size = store_snapshot_size(status->record_count, status->data_size);
     facts->concerns = sample->concerns;
+    facts->locked_pins = sample->locked_pins;
+    facts->last_tries = sample->last_tries;
     facts->gateways = sample->gateways;
     facts->backup_unix_s = sample->backup_unix_s;
     facts->backup_age_s = (int64_t)(facts->now_unix_s - sample->backup_unix_s);

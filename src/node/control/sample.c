@@ -14,6 +14,7 @@
 #include "node/control/master_key.h"
 #include "node/control/trail.h"
 #include "node/control/wear.h"
+#include "node/control/wrong_pins.h"
 
 static void find_marked(const struct node *node, struct sample *sample)
 {
@@ -53,6 +54,8 @@ void sample_fill(const struct node *node, struct sample *sample)
     view_enter();
     find_marked(node, sample);
     concerns_list(node, &sample->concerns);
+    wrong_pins_list(view_directory(node->view), (struct wrong_pins_reader){0}, &sample->locked_pins,
+                    &sample->last_tries);
     sample->copy = last_copy_facts(node);
     client_seen_gateways(node, &sample->gateways);
     sample->client_ends_unix_s = client_times_first_end(node, NULL, &client);

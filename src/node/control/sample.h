@@ -27,6 +27,7 @@ struct sample {
     struct facts_trail trail;
     struct facts_worn worn;
     struct facts_concerns concerns;
+    struct facts_pins locked_pins, last_tries; /* without the names of users */
     struct facts_gateways gateways;
     uint64_t client_ends_unix_s; /* as client_times_first_end() */
     unsigned connections;        /* of clients */

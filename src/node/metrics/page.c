@@ -6,15 +6,12 @@
 
 #include "base/duration.h"
 #include "base/html.h"
-#include "base/role.h"
 #include "base/text.h"
 #include "base/version.h"
 #include "health/describe.h"
 #include "health/digest.h"
 #include "health/links.h"
-#include "health/roster.h"
 #include "node/control/observe.h"
-#include "node/login/user_list.h"
 #include "node/metrics/page_chart.h"
 #include "node/metrics/page_style.h"
 #include "node/metrics/recent.h"
@@ -30,7 +27,6 @@ struct page {
     const struct facts *facts;
     const struct verdict *verdict;
     struct links links;
-    struct roster locked; /* roles and users, for at least one client */
 };
 
 static void put(const struct page *page, const char *markup)
@@ -52,32 +48,6 @@ static void put_text(const struct page *page, const char *before, const char *te
 static const char *style_of(enum finding_level level, const char *good)
 {
     return level == FINDING_OK ? good : level == FINDING_WARNING ? "warn" : "bad";
-}
-
-static void find_locked(const struct directory *directory, struct roster *locked)
-{
-    if (user_list_is_locked(NULL, HSM_ROLE_SO, &directory->so.logins)) {
-        roster_add(locked, "so");
-    }
-    for (unsigned i = 0; i < directory->partition_count; i++) {
-        const struct directory_partition *partition = &directory->partitions[i];
-
-        for (enum hsm_role role = HSM_ROLE_PO; role <= HSM_ROLE_CU; role++) {
-            if (user_list_is_locked(partition, role, &partition->roles[role].logins)) {
-                roster_add(locked, "%s of %s", role_word(role, ""), partition->name);
-            }
-        }
-    }
-    for (unsigned i = 0; i < directory->user_count; i++) {
-        const struct directory_user *user = &directory->users[i];
-        const struct directory_partition *partition =
-            directory_partition(directory, user->partition);
-
-        if (user_list_is_locked(partition, user->role, &user->auth.logins)) {
-            roster_add(locked, "user %s of %s", user->name,
-                       partition != NULL ? partition->name : "the cluster");
-        }
-    }
 }
 
 /* Write advice, in which backquotes enclose commands. */
@@ -107,11 +77,6 @@ static void put_findings(const struct page *page)
         put_text(page, "<li><b>", entry.what, "</b>: ");
         put_advice(page, entry.advice);
         put(page, "</li>");
-    }
-    if (page->locked.length > 0) {
-        put_text(page, "<li><b>wrong PINs have locked ", page->locked.text,
-                 "</b>: find the client that has sent them, then run <code>quadhsm role "
-                 "unlock</code> or <code>quadhsm user unlock</code></li>");
     }
 }
 
@@ -443,11 +408,6 @@ QH_RESULT page_make(const struct node *node, const struct sample *sample, const 
     page.facts = &observation->facts;
     page.verdict = &observation->verdict;
     links_find(page.facts, &page.links);
-    view_enter();
-    if (view_keyring(node->view) != NULL) {
-        find_locked(view_directory(node->view), &page.locked);
-    }
-    view_leave();
     page.out = open_memstream(&base, &size);
     if (page.out == NULL) {
         return QH_ENOMEM;
