@@ -512,6 +512,14 @@ groups:
           summary: "{{ $value }} events that were never exported have left the audit trail"
           action: Run "quadhsm audit export FILE". Then export more often, or raise "quadhsm cluster limits --audit-events N".
 
+      - alert: QuadhsmUsesNeedExport
+        expr: max by (cluster, member) (quadhsm:finding{finding="uses_unexported"})
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.member }} is about to drop uses of keys that nobody has exported
+          action: Run "quadhsm audit export FILE". Then export more often, or raise "audit.keep_mb" in the node's configuration.
+
       - alert: QuadhsmAuditFullOfOfficers
         expr: |
           min by (cluster) (quadhsm_audit_held_events / quadhsm_audit_officer_events_max) >= 0.8

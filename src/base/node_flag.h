@@ -8,11 +8,12 @@
 #include <stdint.h>
 
 /* X(flag, name). Nodes send the numbers, and the names are in JSON, so only append. */
-#define NODE_FLAGS(X)                                                                            \
-    X(UNRECORDED, "unrecorded")         /* Writes to its usage log fail. */                      \
-    X(OVERLOADED, "overloaded")         /* It has lately refused requests for lack of time. */   \
-    X(CONGESTED, "congested")           /* It has lately had more changes than the log takes. */ \
-    X(COMMITS_SLOWLY, "commits_slowly") /* It leads, and its commits take seconds. */
+#define NODE_FLAGS(X)                                                                              \
+    X(UNRECORDED, "unrecorded")           /* Writes to its usage log fail. */                      \
+    X(OVERLOADED, "overloaded")           /* It has lately refused requests for lack of time. */   \
+    X(CONGESTED, "congested")             /* It has lately had more changes than the log takes. */ \
+    X(COMMITS_SLOWLY, "commits_slowly")   /* It leads, and its commits take seconds. */            \
+    X(USES_UNEXPORTED, "uses_unexported") /* Its usage log is about to drop unexported uses. */
 
 enum node_flag {
 #define X(flag, name) NODE_FLAG_##flag,

@@ -177,7 +177,15 @@
       "is overloaded, and delays or refuses the requests of its busiest users", "overloaded",      \
       "are overloaded",                                                                            \
       "add nodes or processors, or send less; the metric quadhsm_operations_total shows the load " \
-      "of each partition")
+      "of each partition")                                                                         \
+    X(USES_UNEXPORTED, "uses_unexported", false, "UsesNeedExport", "",                             \
+      "uses of keys that nobody has exported fill 80 % of the node's [usage log](audit.md), "      \
+      "which drops the oldest ones when it is full",                                               \
+      "has a usage log that is almost full of unexported uses of keys, and drops the oldest ones " \
+      "at audit.keep_mb",                                                                          \
+      "needs an export of its uses", "have usage logs that need an export",                        \
+      "run `quadhsm audit export FILE`; to keep more uses, raise audit.keep_mb in its "            \
+      "configuration")
 
 /* X(kind, name, meaning) for the notices of notices.h. The names are in JSON, and never change. */
 #define NOTICE_KINDS(X)                                                                            \

@@ -4,6 +4,7 @@ MONITORING = \
 	tests/monitoring/run-metrics.sh \
 	tests/monitoring/run-page.sh \
 	tests/monitoring/run-self-test.sh \
+	tests/monitoring/run-uses.sh \
 	tests/monitoring/run-wear.sh
 dist_check_SCRIPTS += $(MONITORING)
 TESTS += $(MONITORING)

@@ -244,6 +244,8 @@ JUDGED = [
      "A program's credential has the finding credential_ends"),
     ("a late refresh", "CredentialNeedsCare", finding("a", "issuer_late"), "A program's credential has the finding issuer_late"),
     ("a locked user", "UserLocked", finding("a", "pin_locked"), "A user is locked after wrong passwords"),
+    ("a full usage log", "UsesNeedExport", finding("a", "uses_unexported", "beta"),
+     "Node beta is about to drop uses of keys that nobody has exported"),
     ("a last try", "CredentialNeedsCare", finding("a", "pin_last_try"), "A program's credential has the finding pin_last_try"),
     ("a replaced gateway", "GatewayLacksUsers", finding("a", "gateway_users"), "Users have lost a gateway that was revoked"),
     ("a late rotation", "RotationOverdue", finding("a", "rotation_overdue"), "A scheduled rotation of a key is overdue"),
@@ -367,7 +369,7 @@ LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "me
           "PeerRefused": ("finding", "member"), "NodeCrashed": ("finding", "member"),
           "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",), "CredentialNeedsCare": ("finding",),
           **{name: ("member",) for name in ("DiskStalled", "DiskFault", "DiskLow", "MemberCatchingUp", "MemberBehind", "NoProgress",
-                                           "NodeLocked")}}
+                                           "NodeLocked", "UsesNeedExport")}}
 
 
 def check_complete(rules, guide, header):

@@ -1,4 +1,4 @@
-/* Keeps the result of the self-tests, and reports wrong results and a failing usage log. */
+/* Keeps the result of the self-tests, and reports wrong results and the faults of the usage log. */
 #include "node/jobs/soundness.h"
 
 #include "base/clock.h"
@@ -111,6 +111,8 @@ static void run(struct job *job)
     replica_set_flag(control_replica(job->control), NODE_FLAG_UNRECORDED,
                      job->node->usage != NULL &&
                          usage_judge(job->node->usage, &required) == QH_EUNRECORDED);
+    replica_set_flag(control_replica(job->control), NODE_FLAG_USES_UNEXPORTED,
+                     job->node->usage != NULL && usage_needs_export(job->node->usage));
 }
 
 const struct job_type soundness_job = {.every_ms = 250, .state_size = sizeof(unsigned), .run = run};

@@ -24,6 +24,8 @@
 #define FILES_WANTED 32u             /* the usage log is split into about this many files */
 #define AHEAD_SIZE (256u << 10)      /* bytes of zeroes that are written ahead of the groups */
 #define FRAME_SIZE_MAX (sizeof(uint32_t) + USAGE_GROUP_SIZE_MAX + SEAL_OVERHEAD)
+#define EXPORTED_NAME ".exported"
+#define EXPORTED_SIZE (AUDIT_CHAIN_SIZE + sizeof(uint64_t))
 
 _Static_assert(FILE_SIZE_LIMIT + FRAME_SIZE_MAX < USAGE_FILE_SIZE_MAX, "every file can be read");
 
@@ -31,10 +33,11 @@ struct usage_file {
     struct usage_place place;
     struct usage_head head;
     int dir_fd;
-    int fd;              /* the newest file; -1: the next write begins a file */
-    uint64_t size;       /* the size of that file, without failed writes */
-    uint64_t ahead;      /* the offset at which its zeroes end */
-    uint64_t older_size; /* the total size of all other files */
+    int fd;                 /* the newest file; -1: the next write begins a file */
+    uint64_t size;          /* the size of that file, without failed writes */
+    uint64_t ahead;         /* the offset at which its zeroes end */
+    uint64_t older_size;    /* the total size of all other files */
+    uint64_t exported_size; /* that of the oldest of them, which have only exported uses */
     uint8_t frame[FRAME_SIZE_MAX];
 };
 
@@ -184,6 +187,34 @@ static uint64_t size_of(const struct usage_file *file, uint64_t number)
                                                                           : 0;
 }
 
+/* Returns the size of the files that end at or before the use @last, except the newest file. */
+static uint64_t size_up_to(const struct usage_file *file, const struct usage_list *list,
+                           uint64_t last)
+{
+    uint64_t size = 0;
+
+    for (size_t i = 0; i + 1 < list->count && list->numbers[i + 1] - 1 <= last; i++) {
+        size += size_of(file, list->numbers[i]);
+    }
+    return size;
+}
+
+/* Returns the last exported use, or 0 if there is no note that fits this usage log. */
+static uint64_t read_exported(const struct usage_file *file)
+{
+    SCOPED(buffer_free) struct buffer note = {NULL, 0};
+    struct bytes_reader reader;
+    uint64_t last;
+
+    if (folder_read_at(file->dir_fd, EXPORTED_NAME, EXPORTED_SIZE, &note) != QH_OK ||
+        note.size != EXPORTED_SIZE || memcmp(note.base, file->head.chain, AUDIT_CHAIN_SIZE) != 0) {
+        return 0;
+    }
+    bytes_reader_init(&reader, note.base + AUDIT_CHAIN_SIZE, sizeof last);
+    last = bytes_read_u64(&reader);
+    return last <= file->head.last ? last : 0;
+}
+
 static QH_RESULT open_folder(struct usage_file *file, struct usage_list *ret_list)
 {
     enum qh_err err = QH_OK;
@@ -226,9 +257,8 @@ QH_RESULT usage_file_open(const struct usage_place *place, struct usage_file **r
         return err;
     }
     file->head.first = list.count > 0 ? list.numbers[0] : file->head.last + 1;
-    for (size_t i = 0; i + 1 < list.count; i++) {
-        file->older_size += size_of(file, list.numbers[i]);
-    }
+    file->older_size = size_up_to(file, &list, UINT64_MAX);
+    file->exported_size = size_up_to(file, &list, read_exported(file));
     free(list.numbers);
     *ret_file = file;
     *ret_cut = cut;
@@ -285,6 +315,7 @@ static void drop_oldest(struct usage_file *file)
             break;
         }
         file->older_size -= size < file->older_size ? size : file->older_size;
+        file->exported_size -= size < file->exported_size ? size : file->exported_size;
         file->head.first = list.numbers[i + 1];
     }
     free(list.numbers);
@@ -384,6 +415,37 @@ QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t
     file->head.last = last;
     memcpy(file->head.link, link, AUDIT_LINK_SIZE);
     return QH_OK;
+}
+
+/* ---- exports ---- */
+
+void usage_file_note_export(struct usage_file *file, uint64_t last)
+{
+    uint8_t note[EXPORTED_SIZE];
+    struct bytes_writer writer;
+    struct usage_list list;
+    uint64_t size;
+
+    if (usage_list_read(file->place.folder, &list) != QH_OK) {
+        return;
+    }
+    size = size_up_to(file, &list, last);
+    free(list.numbers);
+    if (size <= file->exported_size) {
+        return;
+    }
+    file->exported_size = size;
+    bytes_writer_init(&writer, note, sizeof note);
+    bytes_write_span(&writer, file->head.chain, sizeof file->head.chain);
+    bytes_write_u64(&writer, last);
+    /* Without the note, the warning only comes too early after a restart. */
+    (void)!folder_replace_at(file->dir_fd, EXPORTED_NAME, (struct bytes){note, sizeof note});
+}
+
+bool usage_file_needs_export(const struct usage_file *file)
+{
+    return file->older_size + file->size >=
+           file->exported_size + file->place.keep_size / 100u * USAGE_FILE_WARN_PERCENT;
 }
 
 /* ---- reading ---- */

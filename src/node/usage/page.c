@@ -235,5 +235,10 @@ QH_RESULT usage_page_read(struct request *request)
         return page.mark != 0 ? add_empty_chain(&page) : QH_OK; /* nothing was recorded here yet */
     }
     range.last = page.head.last;
-    return fill(&page);
+    err = fill(&page);
+    /* Only an export of the whole trail has a mark. */
+    if (err == QH_OK && page.mark != 0 && !page.message->more) {
+        usage_note_export(request->node->usage, range.last);
+    }
+    return err;
 }

@@ -378,6 +378,16 @@ void usage_flush(struct usage *usage)
     mutex_unlock(&usage->mutex);
 }
 
+bool usage_needs_export(const struct usage *usage)
+{
+    return usage_writer_needs_export(usage->writer);
+}
+
+void usage_note_export(struct usage *usage, uint64_t last)
+{
+    usage_writer_note_export(usage->writer, last);
+}
+
 bool usage_look(struct usage *usage, struct usage_place *ret_place, struct usage_head *ret_head)
 {
     return usage_writer_look(usage->writer, ret_place, ret_head);

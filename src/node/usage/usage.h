@@ -39,6 +39,11 @@ bool usage_record(struct request *request);
 QH_RESULT usage_judge(const struct usage *usage, const struct rules *rules);
 #define USAGE_UNRECORDED "the node cannot write its usage log: ask another one, and see its log"
 
+/* Returns true if unexported uses almost fill the usage log. Thread: any. */
+bool usage_needs_export(const struct usage *usage);
+/* Note that an export has read the uses up to @last. Thread: any. */
+void usage_note_export(struct usage *usage, uint64_t last);
+
 /* How long the writer has waited for the disk, as pulse_look(). Thread: always the same one. */
 unsigned usage_wait_ms(struct usage *usage, unsigned interval_ms);
 

@@ -41,6 +41,8 @@ struct usage_writer {
     _Atomic uint64_t *refused;
     atomic_uint missed;        /* events that @output does not know of yet */
     _Atomic uint64_t unqueued; /* uses that are not in @lost yet */
+    _Atomic uint64_t exported; /* the last use of an export that @file does not know of yet, or 0 */
+    _Atomic bool needs_export;
     uint64_t failing_since_unix_ms;
     uint8_t group[USAGE_GROUP_SIZE_MAX];
 };
@@ -544,8 +546,26 @@ void usage_writer_lose(struct usage_writer *writer)
     atomic_fetch_add(&writer->unqueued, 1);
 }
 
+void usage_writer_note_export(struct usage_writer *writer, uint64_t last)
+{
+    atomic_store(&writer->exported, last);
+}
+
+bool usage_writer_needs_export(const struct usage_writer *writer)
+{
+    return atomic_load(&writer->needs_export);
+}
+
 void usage_writer_tick(struct usage_writer *writer, uint64_t now_ms)
 {
+    if (writer->file != NULL) {
+        uint64_t exported = atomic_exchange(&writer->exported, 0);
+
+        if (exported != 0) {
+            usage_file_note_export(writer->file, exported);
+        }
+        atomic_store(&writer->needs_export, usage_file_needs_export(writer->file));
+    }
     if (writer->output != NULL) {
         audit_output_miss(writer->output, atomic_exchange(&writer->missed, 0));
         audit_output_tick(writer->output, now_ms);

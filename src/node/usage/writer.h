@@ -1,5 +1,5 @@
 /* Writes uses to the node's usage log, in groups. Thread: the writer of usage.c, except
- * usage_writer_look(), usage_writer_miss(), usage_writer_lose() and usage_writer_wait(). */
+ * usage_writer_look() and where a function says otherwise. */
 #ifndef QH_NODE_USAGE_WRITER_H
 #define QH_NODE_USAGE_WRITER_H
 
@@ -24,7 +24,10 @@ bool usage_writer_write(struct usage_writer *writer, struct usage_entry *list);
 void usage_writer_miss(struct usage_writer *writer);
 /* Count a use that could not be queued, for the next gap event. Thread: any. */
 void usage_writer_lose(struct usage_writer *writer);
-/* Call this regularly, for audit_output_tick(). */
+/* As in file.h, but with the delay of a tick. Thread: any. */
+void usage_writer_note_export(struct usage_writer *writer, uint64_t last);
+bool usage_writer_needs_export(const struct usage_writer *writer);
+/* Call this regularly, for exports and audit_output_tick(). */
 void usage_writer_tick(struct usage_writer *writer, uint64_t now_ms);
 
 /* The node stops: cut the usage log after its last group, and log the lost copies of events. */

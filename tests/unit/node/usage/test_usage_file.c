@@ -318,6 +318,44 @@ START_TEST(the_oldest_files_go_when_there_is_too_much)
 }
 END_TEST
 
+/* Returns the number of groups after which the usage log asks for an export. */
+static unsigned fill_until_warned(struct usage_file *file)
+{
+    unsigned groups = 0;
+
+    for (; !usage_file_needs_export(file); groups++) {
+        ck_assert_uint_lt(groups, 40);
+        ck_assert_int_eq(write_group(file, 60, 8000), QH_OK);
+    }
+    return groups;
+}
+
+START_TEST(the_warning_comes_before_an_unexported_use_is_dropped)
+{
+    struct usage_file *file = open_file(0);
+    uint64_t exported;
+
+    ck_assert_uint_eq(fill_until_warned(file), 28); /* 27 are less than 80 % */
+    ck_assert_uint_eq(usage_file_head(file)->first, 1);
+    exported = usage_file_head(file)->last;
+    usage_file_note_export(file, exported);
+    ck_assert(!usage_file_needs_export(file));
+    usage_file_close(file);
+    file = open_file(0);
+    ck_assert_uint_ge(fill_until_warned(file), 26);
+    ck_assert_uint_gt(usage_file_head(file)->first, 1);
+    ck_assert_uint_le(usage_file_head(file)->first, exported + 1);
+    ck_assert_int_eq(write_group(file, 60, 8000), QH_OK);
+    ck_assert_int_eq(write_group(file, 60, 8000), QH_OK);
+    usage_file_note_export(file, exported); /* Nothing new was read. */
+    ck_assert(usage_file_needs_export(file));
+    usage_file_close(file);
+    file = open_file(0);
+    ck_assert(usage_file_needs_export(file));
+    usage_file_close(file);
+}
+END_TEST
+
 START_TEST(a_failed_write_changes_nothing_and_the_next_one_works)
 {
     struct usage_file *file = open_file(0);
@@ -391,6 +429,7 @@ static Suite *make_suite(void)
     tcase_add_test(tcase, a_group_that_was_changed_is_missing);
     tcase_add_test(tcase, another_key_opens_nothing_and_destroys_nothing);
     tcase_add_test(tcase, the_oldest_files_go_when_there_is_too_much);
+    tcase_add_test(tcase, the_warning_comes_before_an_unexported_use_is_dropped);
     tcase_add_test(tcase, a_failed_write_changes_nothing_and_the_next_one_works);
     tcase_add_test(tcase, a_full_disk_has_its_last_room_for_uses_and_not_for_zeroes);
     tcase_add_test(tcase, a_group_is_checked_before_it_is_read);
