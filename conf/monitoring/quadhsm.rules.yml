@@ -446,6 +446,7 @@ groups:
         expr: |
           quadhsm_workers_waiting_requests * on (cluster, instance) group_left (member) quadhsm:node > 1000
             or quadhsm_connections / quadhsm_connections_limit * on (cluster, instance) group_left (member) quadhsm:node > 0.9
+            or on (cluster, member) max by (cluster, member) (quadhsm:finding{finding="refuses_connections"})
         for: 1m
         labels: {severity: warning}
         annotations:

@@ -13,7 +13,9 @@
     X(OVERLOADED, "overloaded")           /* It has lately refused requests for lack of time. */   \
     X(CONGESTED, "congested")             /* It has lately had more changes than the log takes. */ \
     X(COMMITS_SLOWLY, "commits_slowly")   /* It leads, and its commits take seconds. */            \
-    X(USES_UNEXPORTED, "uses_unexported") /* Its usage log is about to drop unexported uses. */
+    X(USES_UNEXPORTED, "uses_unexported") /* Its usage log is about to drop unexported uses. */    \
+    X(REFUSES_CONNECTIONS, "refuses_connections") /* It has lately had too many clients. */        \
+    X(REQUESTS_FAIL, "requests_fail")             /* It has lately failed at a request. */
 
 enum node_flag {
 #define X(flag, name) NODE_FLAG_##flag,

@@ -154,8 +154,9 @@ static const char *critical_text(const struct verdict *verdict)
 
 static bool keeps_programs_out(const struct findings *findings)
 {
-    static const enum finding_kind kinds[] = {FINDING_GATEWAY, FINDING_GATEWAY_USERS,
-                                              FINDING_PIN_LOCKED, FINDING_PIN_LAST_TRY};
+    static const enum finding_kind kinds[] = {
+        FINDING_GATEWAY,      FINDING_GATEWAY_USERS,    FINDING_PIN_LOCKED,
+        FINDING_PIN_LAST_TRY, FINDING_PARTITION_CLOSED, FINDING_REFUSES_CONNECTIONS};
     bool found = false;
 
     for (size_t i = 0; i < sizeof kinds / sizeof kinds[0]; i++) {

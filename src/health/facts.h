@@ -114,7 +114,9 @@ struct facts_partition {
     bool keys_known; /* Only the command asks for @keys, and an older node does not count them. */
     uint32_t max_staleness_s;     /* 0: no limit */
     bool uses_all, uses_required; /* the rules --audit all and --audit-required */
-    bool returning; /* Its objects are still being restored. Only the command asks for this. */
+    uint32_t objects_max;         /* its rule --objects; 0: none */
+    bool returning;               /* Its objects are still being restored. */
+    bool incomplete;              /* They come from a backup, which a command sends. */
 };
 
 /* A state that leaves the owner without a way to the keys, in the words of the node. */

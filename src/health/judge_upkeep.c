@@ -214,6 +214,46 @@ static void judge_timing(const struct judge *judge)
 
 /* ---- limits ---- */
 
+/* The owner has chosen the limit of a rule, so reaching it is only a warning. */
+static void judge_objects(const struct judge *judge, const struct facts_partition *partition)
+{
+    struct verdict_pair limit = judge->limits->full_percent;
+    enum finding_level level = judge_high(100u * partition->objects / OBJECTS_MAX, limit);
+    uint32_t most = partition->objects_max > 0 ? partition->objects_max : OBJECTS_MAX;
+    struct finding *finding;
+
+    if (judge_high(100u * partition->objects / most, limit) == FINDING_OK) {
+        return;
+    }
+    finding = ADD(judge, FINDING_ROOM, level != FINDING_OK ? level : FINDING_WARNING,
+                  "partition %s has %" PRIu64 " of %" PRIu32 " objects", partition->name,
+                  partition->objects, most);
+    if (most < OBJECTS_MAX) {
+        findings_advise(finding,
+                        "destroy keys that nobody uses, or raise the limit with `quadhsm partition "
+                        "rules %s --objects N`",
+                        partition->name);
+    } else {
+        findings_advise(finding,
+                        "destroy keys that nobody uses, or use another partition for new ones");
+    }
+}
+
+static void judge_closed(const struct judge *judge, const struct facts_partition *partition)
+{
+    if (partition->incomplete) {
+        findings_advise(
+            ADD(judge, FINDING_PARTITION_CLOSED, FINDING_CRITICAL,
+                "partition %s is closed, because it is still being restored", partition->name),
+            "wait for `quadhsm backup restore-partition FILE %s`, or repeat it if it has stopped",
+            partition->name);
+    } else if (partition->returning) {
+        findings_advise(ADD(judge, FINDING_PARTITION_CLOSED, FINDING_WARNING,
+                            "the keys of %s are still being restored", partition->name),
+                        "wait, and see `quadhsm partition show %s`", partition->name);
+    }
+}
+
 static void judge_room(const struct judge *judge)
 {
     const struct facts *facts = judge->facts;
@@ -227,15 +267,7 @@ static void judge_room(const struct judge *judge)
                         "run `quadhsm client revoke` for those that nobody uses");
     }
     for (unsigned i = 0; i < facts->partition_count; i++) {
-        const struct facts_partition *partition = &facts->partitions[i];
-
-        level = judge_high(100u * partition->objects / OBJECTS_MAX, limit);
-        if (level != FINDING_OK) {
-            findings_advise(ADD(judge, FINDING_ROOM, level,
-                                "partition %s has %" PRIu64 " of %u objects", partition->name,
-                                partition->objects, OBJECTS_MAX),
-                            "destroy keys that nobody uses, or use another partition for new ones");
-        }
+        judge_objects(judge, &facts->partitions[i]);
     }
 }
 
@@ -453,6 +485,9 @@ static void judge_custody(const struct judge *judge)
 
 void judge_upkeep(const struct judge *judge)
 {
+    for (unsigned i = 0; i < judge->facts->partition_count; i++) {
+        judge_closed(judge, &judge->facts->partitions[i]);
+    }
     judge_stolen(judge);
     judge_custody(judge);
     judge_exposure(judge);

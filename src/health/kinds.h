@@ -109,9 +109,12 @@
     X(PIN_LAST_TRY, "pin_last_try", false, "CredentialNeedsCare", "EPIN",                          \
       "a client has one try left for a role's PIN, and [pkcs11-provider will not use "             \
       "it](tls-servers.md#when-the-pin-is-changed)")                                               \
+    X(PARTITION_CLOSED, "partition_closed", false, "PartitionClosed", "EBUSY",                     \
+      "the keys of a partition are still being restored; it is critical if they come from a "      \
+      "backup, because only the command can finish that")                                          \
     X(CRASHED, "crashed", false, "NodeCrashed", "ECRASHED",                                        \
       "the node [has crashed](operating.md#a-request-that-crashes-nodes) in the last day")         \
-    X(QUARANTINE, "quarantine", false, "NodeCrashed", "ECRASHED",                                  \
+    X(QUARANTINE, "quarantine", false, "NodeCrashed", "ESYSTEM",                                   \
       "the node has crashed repeatedly, and refuses the request that was running")                 \
     X(GATEWAY, "gateway", false, "GatewayMissing GatewayDown GatewayCutOff", "",                   \
       "a known [gateway](#gateways) is missing")                                                   \
@@ -123,7 +126,7 @@
       "backups or their copies have stopped")                                                      \
     X(ROOM, "room", false, "PartitionFull StoreFull", "ELIMIT",                                    \
       "the objects of a partition, the clients or the store are near their limit")                 \
-    X(CREDENTIAL_ENDS, "credential_ends", false, "CredentialNeedsCare", "ETICKET",                 \
+    X(CREDENTIAL_ENDS, "credential_ends", false, "CredentialNeedsCare", "EPIN ETICKET",            \
       "a program's credential [is expiring](programs.md#before-a-credential-ends)")                \
     X(CREDENTIAL_WEAK, "credential_weak", false, "CredentialNeedsCare", "",                        \
       "a login has revealed a weak key")                                                           \
@@ -185,7 +188,21 @@
       "at audit.keep_mb",                                                                          \
       "needs an export of its uses", "have usage logs that need an export",                        \
       "run `quadhsm audit export FILE`; to keep more uses, raise audit.keep_mb in its "            \
-      "configuration")
+      "configuration")                                                                             \
+    X(REFUSES_CONNECTIONS, "refuses_connections", false, "Overloaded", "ECONN EBUSY",              \
+      "the node has refused a connection in the last 10 seconds, because of `limits.connections` " \
+      "or `limits.connections_per_client`",                                                        \
+      "has refused connections of clients, because they are above its limits",                     \
+      "refuses connections", "refuse connections of clients",                                      \
+      "see its log, which names the address and the limit; stop the program that opens too many, " \
+      "or raise that limit in the node's configuration")                                           \
+    X(REQUESTS_FAIL, "requests_fail", false, "OperationsFail", "ENOMEM ESYSTEM EIO ECORRUPT",      \
+      "a request has failed in the last 10 seconds, because of the node's memory, its system or "  \
+      "its data",                                                                                  \
+      "has failed at requests, because of its memory, its system or its data",                     \
+      "fails at requests", "fail at requests",                                                     \
+      "read its log and check its memory, and report the fault with `quadhsm support` if neither " \
+      "says why")
 
 /* X(kind, name, meaning) for the notices of notices.h. The names are in JSON, and never change. */
 #define NOTICE_KINDS(X)                                                                            \

@@ -11,6 +11,7 @@ sign_much() {
     {
         soon grep -q limits.connections_per_client "$work/alpha.log" >&2
         QUADHSM_CONFIG=$work/other/client.yaml key show ec >"$work/other.out" 2>&1 || echo failed >"$work/other.failed"
+        soon prints 'alpha has refused connections' "$quadhsm" cluster status >&2 && touch "$work/named"
         sleep 1
         echo
     } | "$bin/tests/integration/qh-client" --config "$work/web/client.yaml" --partition apps \
@@ -35,5 +36,6 @@ run client_make other apps
 printf 'region: east\n' | tee -a "$work/web/client.yaml" >>"$work/other/client.yaml" # alpha first
 check "an application with too many connections signs without a failure" sign_much
 check "the node says which limit it met" grep -q 'limits.connections_per_client' "$work/alpha.log"
+check "and the status names the node meanwhile" test -e "$work/named"
 check "the other node has no such limit" not grep -q 'limits.connections_per_client' "$work/beta.log"
 finish

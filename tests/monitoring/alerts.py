@@ -152,6 +152,7 @@ FAULTS = [
     ("operations that fail", "OperationsFail",
      {'quadhsm_operations_total{instance="b",operation="sign",partition="apps",outcome="failed"}': "0+5"}, "12m"),
     ("too many requests", "Overloaded", {'quadhsm_workers_waiting_requests{instance="b"}': "5000"}),
+    ("a client with too many connections", "Overloaded", finding("a", "refuses_connections", "beta"), "10m"),
     ("too many connections", "Overloaded",
      {'quadhsm_connections{instance="b"}': "4000", 'quadhsm_connections_limit{instance="b"}': "4096"}),
     ("a client's certificate that ends", "CertificateEnds",

@@ -439,6 +439,7 @@ tests_unit_health_unit_SOURCES = \
 	tests/unit/health/test_disks.c \
 	tests/unit/health/test_needs.c \
 	tests/unit/health/test_outlook.c \
+	tests/unit/health/test_programs.c \
 	tests/unit/health/test_refusals.c \
 	tests/unit/health/test_roster.c \
 	tests/unit/health/test_verdict.c
@@ -768,6 +769,7 @@ tests_unit_node_disk_unit_LDFLAGS = $(AM_LDFLAGS) \
 
 UNIT_TESTS += tests/unit/node/jobs/unit
 tests_unit_node_jobs_unit_SOURCES = \
+	tests/unit/node/jobs/test_flags.c \
 	tests/unit/node/jobs/test_grace.c \
 	tests/unit/node/jobs/test_rotation.c \
 	tests/unit/node/jobs/test_sweep.c \

@@ -413,15 +413,8 @@ static void fill_partitions(const Quadhsm__ClusterState *state, struct facts *fa
         partition->uses_all = state->partitions[i]->uses_all;
         partition->uses_required = state->partitions[i]->uses_required;
         partition->returning = state->partitions[i]->returning;
-        if (state->partitions[i]->incomplete && facts->breach_count < FACTS_BREACHES_MAX) {
-            struct facts_breach *breach = &facts->breaches[facts->breach_count++];
-
-            (void)snprintf(breach->state, sizeof(breach->state),
-                           "partition %s is closed, because it is still being restored",
-                           state->partitions[i]->name);
-            copy(breach->remedy, sizeof(breach->remedy),
-                 "wait for `quadhsm backup restore-partition`, or repeat it if it has stopped");
-        }
+        partition->incomplete = state->partitions[i]->incomplete;
+        partition->objects_max = state->partitions[i]->objects_max;
     }
     qsort(facts->partitions, facts->partition_count, sizeof(facts->partitions[0]),
           compare_partitions);

@@ -239,13 +239,6 @@ static void print_partitions(const struct facts *facts, const struct output *out
                    keys ? facts->partitions[i].keys : facts->partitions[i].objects);
     }
     table_print(&table, output, 0, true);
-    for (unsigned i = 0; i < facts->partition_count; i++) {
-        if (facts->partitions[i].returning) {
-            output_say(output,
-                       "the keys of %s are still being restored: see `quadhsm partition show %s`",
-                       facts->partitions[i].name, facts->partitions[i].name);
-        }
-    }
 }
 
 /* Print nothing if the text is empty. */

@@ -222,6 +222,9 @@ static void add_directory(const struct view *view, const struct directory *direc
         partition->uses_all =
             directory->partitions[i].rules.uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL;
         partition->uses_required = directory->partitions[i].rules.uses_required != 0;
+        partition->objects_max = directory->partitions[i].rules.objects_max;
+        partition->incomplete = directory->partitions[i].incomplete;
+        partition->returning = directory->partitions[i].returning || partition->incomplete;
         partition->objects = view_object_count(view, directory->partitions[i].id);
     }
 }

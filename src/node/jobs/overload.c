@@ -1,5 +1,5 @@
-/* Puts overload into this node's condition, and logs when it begins and ends. request/backlog.h
- * decides what counts as overload. */
+/* Raises the flags for requests that this node refuses or fails, and logs when overload begins and
+ * ends. request/backlog.h decides what counts as overload. */
 #include <inttypes.h>
 
 #include "base/log.h"
@@ -7,11 +7,21 @@
 #include "node/request/workers.h"
 #include "raft-glue/replica.h"
 
+#define LATELY_MS 10000u
+
+static void raise_if_lately(const struct job *job, enum node_flag flag, uint64_t last_ms)
+{
+    replica_set_flag(control_replica(job->control), flag,
+                     last_ms != 0 && job->now_ms < last_ms + LATELY_MS);
+}
+
 static void run(struct job *job)
 {
     bool *logged = job->state;
     struct backlog_load load;
 
+    raise_if_lately(job, NODE_FLAG_REFUSES_CONNECTIONS, atomic_load(&job->node->refused_ms));
+    raise_if_lately(job, NODE_FLAG_REQUESTS_FAIL, atomic_load(&job->node->failed_ms));
     if (job->node->workers == NULL) {
         return;
     }

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "base/assert.h"
+#include "base/clock.h"
 #include "base/log.h"
 #include "node/port/conn_private.h"
 #include "node/port/connection_quota.h"
@@ -197,6 +198,7 @@ static QH_RESULT take_quota(struct conn *conn)
         conn->counted_quota = true;
     } else if (err == QH_EBUSY) {
         conn->refused = true;
+        atomic_store(&services->node->refused_ms, clock_monotonic_ms());
         err = atomic_fetch_add(&services->refused, 1) < CONN_REFUSED_MAX ? QH_OK : QH_EBUSY;
     }
     return err;

@@ -108,6 +108,7 @@ static void accept_one(struct service *service, int fd, const struct sockaddr_st
     if (atomic_fetch_add(&services->connections, 1) >= services->connections_max &&
         !conn_make_room(service)) {
         atomic_fetch_sub(&services->connections, 1);
+        atomic_store(&services->node->refused_ms, clock_monotonic_ms());
         if (service_thread_may_log(service)) {
             log_warning("refused a client: there are %u connections already (limits.connections) "
                         "address=\"%s\"",

@@ -46,6 +46,9 @@ struct node {
     /* "ready", or why the node is not; NULL until the first tick */
     _Atomic(const char *) probe_word;
     _Atomic uint64_t tick_ms; /* clock_monotonic_ms() of the control thread's last tick */
+    /* clock_monotonic_ms() when it last refused a connection because of a limit, and when a
+     * client's request last failed by a fault of the node; 0: never */
+    _Atomic uint64_t refused_ms, failed_ms;
     uint64_t started_ms;
     uint64_t start; /* a random number that identifies this process */
 

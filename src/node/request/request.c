@@ -209,6 +209,16 @@ static void set_error(struct request *request, enum qh_err err)
     }
 }
 
+/* An error with a reason, such as a failed self-test, has a finding of its own. */
+static void note_failure(const struct request *request, enum qh_err err)
+{
+    if ((err == QH_ENOMEM || err == QH_ESYSTEM || err == QH_EIO || err == QH_ECORRUPT) &&
+        request->origin == REQUEST_FROM_CLIENT &&
+        (request->response == NULL || request->response->reason == DETAIL_REASON_NONE)) {
+        atomic_store(&request->node->failed_ms, clock_monotonic_ms());
+    }
+}
+
 void request_answer(struct request *request, enum qh_err err, const char *detail)
 {
     RUNNING_SCOPED(request->cause);
@@ -239,6 +249,7 @@ void request_answer(struct request *request, enum qh_err err, const char *detail
     if (detail != NULL) {
         request_explain(request, detail);
     }
+    note_failure(request, err);
     if (!request->uncounted && request->node->record != NULL && request->node->record(request)) {
         return;
     }

@@ -454,8 +454,7 @@ START_TEST(keys_that_are_on_their_way_do_not_seem_lost)
 
     partitions[1].returning = true;
     text = render(false);
-    ck_assert_ptr_nonnull(
-        strstr(text, "payments      7\nthe keys of mail are still being restored"));
+    ck_assert_ptr_nonnull(strstr(text, "\nthe keys of mail are still being restored: wait"));
     free(text);
 }
 END_TEST
