@@ -35,6 +35,11 @@ static json_t *partition_json(const Quadhsm__PartitionInfo *info)
                   cli_json_text(info->serial), "keys", (json_int_t)info->object_count, "revision",
                   (json_int_t)info->revision);
 
+    /* The released field "keys" counts objects. */
+    (void)json_object_set_new(partition, "objects", json_integer((json_int_t)info->object_count));
+    (void)json_object_set_new(partition, "key_count",
+                              info->keys_case != 0 ? json_integer((json_int_t)info->key_count)
+                                                   : json_null());
     partition_rules_add_json(&rules, true, partition);
     (void)json_object_set_new(partition, "claimable", json_boolean(info->claimable));
     (void)json_object_set_new(partition, "restoring", json_boolean(info->returning));

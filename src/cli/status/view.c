@@ -376,6 +376,15 @@ json_t *status_view_nodes_json(const struct facts *facts)
     return nodes;
 }
 
+/* The released field "keys" counts objects. */
+static json_t *partition_json(const struct facts_partition *partition)
+{
+    return json_pack(
+        "{s:o, s:I, s:I, s:o}", "name", cli_json_text(partition->name), "keys",
+        (json_int_t)partition->objects, "objects", (json_int_t)partition->objects, "key_count",
+        partition->keys_known ? json_integer((json_int_t)partition->keys) : json_null());
+}
+
 json_t *status_view_json(const struct facts *facts, const struct verdict *verdict)
 {
     const struct outlook *outlook = &verdict->outlook;
@@ -389,9 +398,7 @@ json_t *status_view_json(const struct facts *facts, const struct verdict *verdic
         }
     }
     for (unsigned i = 0; i < facts->partition_count; i++) {
-        (void)json_array_append_new(
-            partitions, json_pack("{s:o, s:I}", "name", cli_json_text(facts->partitions[i].name),
-                                  "keys", (json_int_t)facts->partitions[i].objects));
+        (void)json_array_append_new(partitions, partition_json(&facts->partitions[i]));
     }
     return json_pack(
         "{s:o, s:s, s:b, s:o, s:o, s:i, s:i, s:I, s:I, s:I, s:I, s:I, s:I, s:i, s:o, s:o, s:i, "

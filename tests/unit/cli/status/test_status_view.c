@@ -610,9 +610,10 @@ START_TEST(json_has_what_the_text_has)
     node = json_object_get(object, "format_waits_for");
     ck_assert_uint_eq(json_array_size(node), 1);
     ck_assert_str_eq(json_string_value(json_array_get(node, 0)), "gamma");
-    ck_assert_int_eq(json_integer_value(json_object_get(
-                         json_array_get(json_object_get(object, "partitions"), 1), "keys")),
-                     12);
+    node = json_array_get(json_object_get(object, "partitions"), 1);
+    ck_assert_int_eq(json_integer_value(json_object_get(node, "keys")), 12);
+    ck_assert_int_eq(json_integer_value(json_object_get(node, "objects")), 12);
+    ck_assert_int_eq(json_integer_value(json_object_get(node, "key_count")), 7);
     json_decref(object);
 }
 END_TEST
