@@ -214,6 +214,9 @@
     X(HAND_OUT, "hand_out", "keys can be handed out to programs")                                  \
     X(UNFIXED_KEYS, "unfixed_keys", "a partition lacks [the rule](rules.md) `fixed-keys`")         \
     X(SHARED_PIN, "shared_pin", "a shared PIN can use all keys beside [limited users](rights.md)") \
+    X(LIBP11, "libp11",                                                                            \
+      "a public or private key is neither RSA nor EC, so OpenSSL's engine libp11 0.4.12 finds no " \
+      "key in its partition")                                                                      \
     X(KEYS_NOT_COUNTED, "keys_not_counted",                                                        \
       "the client is no administrator's, or the nodes are too old to count keys")                  \
     X(FORMAT_HELD, "format_held",                                                                  \

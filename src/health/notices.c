@@ -125,6 +125,21 @@ static void add_shared_pin(const char *partition, const char *role, struct notic
     sink.take(sink.data, &notice);
 }
 
+static void add_other_types(const char *partition, struct notices_sink sink)
+{
+    struct notices_entry notice = {
+        .name = names[NOTICE_LIBP11],
+        .advice = "if nginx, Apache or another program uses this partition through the engine, "
+                  "set pkcs11.rsa_and_ec_only in its client.yaml",
+        .partition = partition};
+
+    WORD(notice.what,
+         "partition %s has a key that is neither RSA nor EC, beside which OpenSSL's engine libp11 "
+         "0.4.12 (Debian 12) finds no key at all",
+         partition);
+    sink.take(sink.data, &notice);
+}
+
 void notices_of_loose_keys(const struct notices_loose *loose, struct notices_sink sink)
 {
     add_counts(loose, sink);
@@ -136,6 +151,9 @@ void notices_of_loose_keys(const struct notices_loose *loose, struct notices_sin
     }
     if (loose->shared_cu) {
         add_shared_pin(loose->partition, "cu", sink);
+    }
+    if (loose->other_types) {
+        add_other_types(loose->partition, sink);
     }
 }
 

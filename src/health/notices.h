@@ -28,6 +28,7 @@ struct notices_loose {
     const char *partition;
     uint64_t no_login, extractable, hand_out;
     bool unfixed, limits_users;
+    bool other_types;          /* It has a public or private key that is neither RSA nor EC. */
     bool shared_co, shared_cu; /* The role has a shared PIN beside limited users. */
 };
 

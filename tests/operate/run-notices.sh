@@ -60,6 +60,10 @@ check "the doctor counts keys without a login, but no public keys" prints '^noti
 check "and extractable ones" prints '^notice +6 keys of partition apps can be exported' doctor
 check "the list has the former" [ "$(key list --public-access --json | objects)" = "$(id_of open)" ]
 check "and the latter" [ "$(key list --extractable --json | objects | wc -l)" -eq 6 ]
+check "RSA and EC keys do not stop libp11" prints_no libp11 doctor
+run key generate --type ed25519 --label edwards
+run settle
+check "an Ed25519 key does" prints '^notice +partition apps has a key that is neither RSA nor EC.*libp11' doctor
 run officer client enroll screen --monitor --out "$work/screen"
 run settle
 check "a monitor gets no counts" prints_no 'of partition apps can' doctor --config "$work/screen/client.yaml"

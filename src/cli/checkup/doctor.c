@@ -160,6 +160,7 @@ static void notice_loose_keys(const Quadhsm__LooseKeys *told, struct notices_sin
         .no_login = told->no_login,
         .extractable = told->extractable,
         .hand_out = told->hand_out,
+        .other_types = told->other_types,
         .unfixed = told->unfixed,
         .limits_users = told->limits_users,
         .shared_co = (told->shared_pins & 1u << QUADHSM__ROLE__ROLE_CO) != 0,
@@ -359,10 +360,10 @@ const struct command doctor_commands[] = {
          "something is lacking or cannot be checked.\n"
          "\n"
          "Notices name the keys that have repeated an IV of zeroes, and count those that need no\n"
-         "login or can be exported. They also name partitions without the rule fixed-keys, and\n"
-         "shared PINs beside limited users. One warns when a hold has kept a newer format back "
-         "for\n"
-         "14 days. They do not change the exit status.\n"
+         "login or can be exported. They also name partitions without the rule fixed-keys, shared\n"
+         "PINs beside limited users, and partitions with keys that stop OpenSSL's engine libp11.\n"
+         "One warns when a hold has kept a newer format back for 14 days. They do not change the\n"
+         "exit status.\n"
          "\n"
          "Use an administrator's client. A login is needed only to count the officers of nodes\n"
          "that run an older version. For that it uses a kept login, --password-file or --user,\n"

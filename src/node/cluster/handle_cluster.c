@@ -570,8 +570,9 @@ static QH_RESULT add_loose(const struct view *view, const struct directory_parti
     if (rules_judge_hand_out(&partition->rules, &why) == QH_OK) {
         counts.hand_out = view_tally(view, partition->id, VIEW_TALLY_HAND_OUT);
     }
+    counts.other_types = view_tally(view, partition->id, VIEW_TALLY_OTHER_TYPE) > 0;
     if (counts.no_login + counts.extractable + counts.hand_out == 0 && !counts.unfixed &&
-        counts.shared_pins == 0) {
+        counts.shared_pins == 0 && !counts.other_types) {
         return QH_OK;
     }
     told = request_append_message(&setup->loose, &setup->n_loose, &quadhsm__loose_keys__descriptor);

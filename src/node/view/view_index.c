@@ -419,6 +419,9 @@ static void count_entry(const struct line_set *lines, const struct view_entry *e
         [VIEW_TALLY_NO_LOGIN] = is_hidden && !object->is_private,
         [VIEW_TALLY_EXTRACTABLE] = is_hidden && object_flag(object, CKA_EXTRACTABLE),
         [VIEW_TALLY_HAND_OUT] = is_hidden && object_flag(object, CKA_QUADHSM_HAND_OUT),
+        [VIEW_TALLY_OTHER_TYPE] =
+            (object->object_class == CKO_PRIVATE_KEY || object->object_class == CKO_PUBLIC_KEY) &&
+            object->key_type != CKK_RSA && object->key_type != CKK_EC,
     };
 
     QH_ASSERT(all != NULL);

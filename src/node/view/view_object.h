@@ -21,6 +21,7 @@ enum view_tally {
     VIEW_TALLY_NO_LOGIN,    /* secret and private keys without CKA_PRIVATE */
     VIEW_TALLY_EXTRACTABLE, /* with CKA_EXTRACTABLE */
     VIEW_TALLY_HAND_OUT,    /* with CKA_QUADHSM_HAND_OUT */
+    VIEW_TALLY_OTHER_TYPE,  /* public and private keys that are neither RSA nor EC */
     VIEW_TALLIES
 };
 
