@@ -47,7 +47,8 @@ row ports all compile in_gcc cluster,windows \
     'the client compiles for Windows, warnings are errors' tests/ports/run-{compile-windows,conda}.sh
 row checks default,all compile in_gcc check,lint \
     'style, layers, names, documents, built files, this table, and the budget of time' \
-    tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,reasons,records,manual,completion,built,parts,budget}.sh
+    tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,findings}.sh \
+    tests/checks/{reasons,records,manual,completion,built,parts,budget}.sh
 row manual default,all compile in_gcc manual \
     'the manual as a web site: links, navigation, and nothing from other hosts' tests/checks/site.sh
 row runner long compile in_gcc check,lint,manual,libfuzzer \

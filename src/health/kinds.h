@@ -1,6 +1,6 @@
 /* The tables of all findings and notices. Whatever an application would notice has a row here.
- * After a change, run scripts/health-tables, which writes the tables of doc/guides/monitoring.md
- * and compares the rows with the alerts and the errors. */
+ * After a change, run tests/checks/findings.py with --write, which writes the tables of
+ * doc/guides/monitoring.md and compares the rows with the alerts and the errors. */
 #ifndef QH_HEALTH_KINDS_H
 #define QH_HEALTH_KINDS_H
 

@@ -10,6 +10,7 @@ TREE_CHECKS = \
 	tests/checks/docs.sh \
 	tests/checks/guides.sh \
 	tests/checks/texts.sh \
+	tests/checks/findings.sh \
 	tests/checks/reasons.sh \
 	tests/checks/records.sh \
 	tests/checks/manual.sh \
@@ -26,5 +27,5 @@ SLOW_CHECKS = tests/checks/caches.sh tests/checks/lint.sh tests/checks/schedule.
 
 dist_check_SCRIPTS += $(TREE_CHECKS) $(SLOW_CHECKS)
 TESTS += $(TREE_CHECKS) $(SLOW_CHECKS)
-EXTRA_DIST += tests/weights.txt tests/checks/schedule_cases.py
+EXTRA_DIST += tests/weights.txt tests/checks/findings.py tests/checks/schedule_cases.py
 EXTRA_DIST += tests/checks/code.awk tests/checks/conditions.awk tests/checks/exports.txt tests/checks/reasons.py tests/checks/texts.py tests/checks/verdicts.py

@@ -380,8 +380,8 @@ def check_complete(rules, guide, header):
             sys.exit("Quadhsm%s needs a test and a row in the guide" % name)
     shown = set(re.findall(r'finding="(\w+)"', str([fault[2] for fault in FAULTS + JUDGED if fault[1]])))
     for kind, degrades in re.findall(r'X\(\w+, "(\w+)", (\w+),', header):
-        if "`%s`" % kind not in guide or (degrades == "true" and kind not in shown | NOT_ON_NODES):
-            sys.exit("the finding %s needs a row in the guide and, if it degrades the cluster, an alert" % kind)
+        if degrades == "true" and kind not in shown | NOT_ON_NODES:
+            sys.exit("the finding %s degrades the cluster, so it needs an alert and a test" % kind)
 
 
 def main(unit, rules_file, *others):
