@@ -11,7 +11,6 @@
 PATH=$PATH:/usr/sbin:/sbin
 need iptables python3 ssh ssh-keygen sshd
 rounds=${LAYOUT_ROUNDS:-2}
-status_py=$top_srcdir/tests/chaos/status.py
 
 # Changes may wait for as long as the majority is away. Keys must stay usable all the time.
 layout_plan() { # SIDE SIDE
@@ -56,14 +55,12 @@ layout_run() { # SIDE SIDE VOTER...
     regions_apart west north 160
     layout_plan "$1" "$2" >>"$plan"
 
-    for name in library module; do
-        process_start "status-$name" nsenter --net="/proc/${process_pid[net-$name]}/ns/net" \
-            python3 "$status_py" watch "$quadhsm" "$work/$name/client.yaml" "$work/$name.status"
-    done
+    status_watch library
+    status_watch module
     game_day --seed "${QH_SEED:-1}"
     check "the game day succeeds" test $? = 0
     for name in library module; do
-        process_stop "status-$name" 2>/dev/null
+        status_explains "$name"
         python3 "$status_py" compare "$work/$name.status" "$out/$name.jsonl" "$out/faults.jsonl"
         check "the status agrees with what the $name got" test $? = 0
     done

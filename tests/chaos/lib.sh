@@ -235,3 +235,18 @@ client_host_make() { # NAME REGION ADDRESS
     echo "region: $2" >>"$work/$1/client.yaml"
     ssh_host_add "$1"
 }
+
+# ---- the status on the host of a client, beside its history; status.py has the rules
+
+status_py=$top_srcdir/tests/chaos/status.py
+
+status_watch() { # NAME
+    process_start "status-$1" nsenter --net="/proc/${process_pid[net-$1]}/ns/net" \
+        python3 "$status_py" watch "$quadhsm" "$work/$1/client.yaml" "$work/$1.status"
+}
+
+status_explains() { # NAME: ends the watch
+    process_stop "status-$1" 2>/dev/null
+    python3 "$status_py" explain "$work/$1.status" "$out/$1.jsonl"
+    check "each failed call of the $1 has a finding in the status of that moment" test $? = 0
+}

@@ -2,7 +2,8 @@
 # Random faults on a quad with a witness and two replicas in three regions, which know each other by host names and are 70 to
 # 250 ms apart. Each tenth fault lasts long enough for a repair, and the preferred region changes all the time. A client of
 # the library works in one region, and a client of the PKCS#11 module in another. Afterwards the history must be one that a
-# correct HSM could have given, and no signature may have failed. Ends with "N passed, N failed".
+# correct HSM could have given, no signature may have failed, and each other failed call must have a finding in the status of
+# that moment. Ends with "N passed, N failed".
 #
 # CHAOS_ROUNDS: how many faults; they take five seconds on average. Without it there are 20. QH_SEED chooses other
 # faults. CHAOS_KEEP names a folder for the histories, the faults, the report, the repairs and the logs of the nodes.
@@ -90,8 +91,12 @@ END
 process_start outages "$BASH" -c "$(declare -f dns_outages); dns_outages"
 process_start preference "$BASH" -c "$(declare -f preference_changes); preference_changes \"\$@\"" bash \
     "$quadhsm" cluster prefer --password-file "$so_password"
+status_watch library
+status_watch module
 game_day --seed "$seed"
 check "the game day succeeds" test $? = 0
+status_explains library
+status_explains module
 process_stop outages 2>/dev/null
 process_stop preference 2>/dev/null
 run iptables -F INPUT
@@ -111,5 +116,5 @@ check "no signature has failed" no_signature_failed
 check "no node claims that changes were lost" not grep 'the cluster went back' "$work"/*.log
 check "both clients have signed" test "$(grep -Ec '^  (library|module): [1-9][0-9]* signatures' "$work/said")" = 2
 check "the report names the clients" grep -q '<td><b>module</b></td>' "$out/report.html"
-[ -z "${CHAOS_KEEP:-}" ] || cp "$out"/* "$work"/*.log "$work/repairs" "$CHAOS_KEEP"
+[ -z "${CHAOS_KEEP:-}" ] || cp "$out"/* "$work"/*.{log,status} "$work/repairs" "$CHAOS_KEEP"
 finish

@@ -112,6 +112,7 @@ pythons() {
     xargs -r dirname <"$work/typed" | sort -u | while read -r folder; do
         imported=
         [ "$folder" != tests/rights ] || imported=tests/gateway:tests/interop
+        [ "$folder" != tests/chaos ] || imported=tests/checks
         [ "$folder" != tests/checks ] || imported=scripts/testing
         grep "^$folder/[^/]*\$" "$work/typed" |
             MYPYPATH=$imported xargs mypy --config-file= --strict --no-error-summary --cache-dir "${QH_CACHE:-$work}/mypy" 2>&1
