@@ -361,6 +361,14 @@ groups:
             {{ if eq $labels.finding "self_test" }}failed a self-test{{ else }}computed wrong results{{ end }}
           action: Run "quadhsm node status" there. Check its OpenSSL and its hardware, and replace a machine that computes wrongly.
 
+      - alert: QuadhsmRecordsDamaged
+        expr: max by (cluster, member) (quadhsm:finding{finding="damaged_records"})
+        for: 10s
+        labels: {severity: warning}
+        annotations:
+          summary: Node {{ $labels.member }} has keys or other records that do not open
+          action: Read the node's log, which names the keys, and do what "quadhsm cluster status" says.
+
       - alert: QuadhsmNodeCrashed
         expr: max by (cluster, member, finding) (quadhsm:finding{finding=~"crashed|quarantine"})
         for: 10s

@@ -15,7 +15,8 @@
     X(COMMITS_SLOWLY, "commits_slowly")   /* It leads, and its commits take seconds. */            \
     X(USES_UNEXPORTED, "uses_unexported") /* Its usage log is about to drop unexported uses. */    \
     X(REFUSES_CONNECTIONS, "refuses_connections") /* It has lately had too many clients. */        \
-    X(REQUESTS_FAIL, "requests_fail")             /* It has lately failed at a request. */
+    X(REQUESTS_FAIL, "requests_fail")             /* It has lately failed at a request. */         \
+    X(DAMAGED_RECORDS, "damaged_records")         /* Some of its records do not open. */
 
 enum node_flag {
 #define X(flag, name) NODE_FLAG_##flag,

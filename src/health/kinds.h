@@ -202,7 +202,14 @@
       "has failed at requests, because of its memory, its system or its data",                     \
       "fails at requests", "fail at requests",                                                     \
       "read its log and check its memory, and report the fault with `quadhsm support` if neither " \
-      "says why")
+      "says why")                                                                                  \
+    X(DAMAGED_RECORDS, "damaged_records", false, "RecordsDamaged", "ENOTFOUND ECORRUPT",           \
+      "the node has met keys or other records that it cannot open since it was unlocked, and "     \
+      "leaves them out",                                                                           \
+      "has records that do not open, and leaves these keys, users or clients out",                 \
+      "has damaged records", "have damaged records",                                               \
+      "see its log, which names the keys; if no other node has this finding, stop it and run "     \
+      "`quadhsm node replace NAME`, and otherwise restore the keys from a backup")
 
 /* X(kind, name, meaning) for the notices of notices.h. The names are in JSON, and never change. */
 #define NOTICE_KINDS(X)                                                                            \

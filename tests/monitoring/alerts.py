@@ -237,6 +237,8 @@ JUDGED = [
      "A new recovery secret or new unlock shares are not handed out"),
     ("a key near the limit of AES-GCM", "KeyWorn", finding("a", "worn_key"), "A key has used half of the AES-GCM encryptions "
      "that are safe with random IVs"),
+    ("a key that does not open", "RecordsDamaged", finding("a", "damaged_records", "beta"),
+     "Node beta has keys or other records that do not open"),
     ("a crash", "NodeCrashed", finding("a", "crashed", "beta"), "Node beta has crashed"),
     ("a quarantine", "NodeCrashed", finding("a", "quarantine", "beta"),
      "Node beta has crashed repeatedly, and refuses the requests of one caller"),
@@ -370,7 +372,7 @@ LABELS = {"MemberDown": ("member", "region", "role"), "LinkCut": ("finding", "me
           "PeerRefused": ("finding", "member"), "NodeCrashed": ("finding", "member"),
           "NodeHangs": ("instance", "member"), "HistoryDamaged": ("fault",), "CredentialNeedsCare": ("finding",),
           **{name: ("member",) for name in ("DiskStalled", "DiskFault", "DiskLow", "MemberCatchingUp", "MemberBehind", "NoProgress",
-                                           "NodeLocked", "UsesNeedExport")}}
+                                           "NodeLocked", "UsesNeedExport", "RecordsDamaged")}}
 
 
 def check_complete(rules, guide, header):

@@ -1,4 +1,5 @@
-/* Keeps the result of the self-tests, and reports wrong results and the faults of the usage log. */
+/* Keeps the result of the self-tests, and reports wrong results, damaged records and the faults of
+ * the usage log. */
 #include "node/jobs/soundness.h"
 
 #include "base/clock.h"
@@ -113,6 +114,8 @@ static void run(struct job *job)
                          usage_judge(job->node->usage, &required) == QH_EUNRECORDED);
     replica_set_flag(control_replica(job->control), NODE_FLAG_USES_UNEXPORTED,
                      job->node->usage != NULL && usage_needs_export(job->node->usage));
+    replica_set_flag(control_replica(job->control), NODE_FLAG_DAMAGED_RECORDS,
+                     view_damaged(job->node->view) > 0);
 }
 
 const struct job_type soundness_job = {.every_ms = 250, .state_size = sizeof(unsigned), .run = run};

@@ -2,6 +2,7 @@
 #include "base/clock.h"
 #include "node/control/control_private.h"
 #include "node/jobs/jobs.h"
+#include "node/jobs/soundness.h"
 #include "node/request/request.h"
 #include "raft-glue/replica_private.h"
 #include "tests/lib/test.h"
@@ -47,6 +48,21 @@ START_TEST(only_a_fault_of_the_node_raises_requests_fail_and_for_10_seconds)
 }
 END_TEST
 
+START_TEST(a_key_that_does_not_open_raises_damaged_records)
+{
+    uint8_t id[OBJECT_ID_SIZE];
+    struct record_key key;
+    Qhrec__Logins other;
+
+    qhrec__logins__init(&other);
+    memset(id, 3, sizeof id); /* also of the fixture's partition */
+    key = record_key_object(id, id);
+    ck_assert_uint_eq(flags_after(&soundness_job, 0), 0);
+    fixture_put(&key, &other.base); /* It is no object. */
+    ck_assert_uint_eq(flags_after(&soundness_job, 0), NODE_FLAG_BIT(NODE_FLAG_DAMAGED_RECORDS));
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("flags");
@@ -54,6 +70,7 @@ TEST_MAIN()
 
     tcase_add_checked_fixture(tcase, fixture_setup, fixture_teardown);
     tcase_add_test(tcase, only_a_fault_of_the_node_raises_requests_fail_and_for_10_seconds);
+    tcase_add_test(tcase, a_key_that_does_not_open_raises_damaged_records);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }
