@@ -44,8 +44,12 @@ static void judge_pin(const struct access_facts *facts, struct access_verdict *v
         "%scorrect the PIN, and have po run `quadhsm role unlock --partition %s --role %s`",
         last ? "pkcs11-provider tries no PIN on the last try; " : "", partition, role);
     if (!facts->has_pin) {
-        say(verdict, FINDING_WARNING, "have po set its first PIN with `quadhsm role init`",
-            "%s: applications log in as %s, which has no PIN", partition, role);
+        (void)snprintf(
+            advice, sizeof advice,
+            "have po set its first PIN with `quadhsm role init --partition %s --role %s`",
+            partition, role);
+        say(verdict, FINDING_WARNING, advice, "%s: applications log in as %s, which has no PIN",
+            partition, role);
     } else if (facts->tries > 0 && facts->tries_left == 0) {
         say(verdict, FINDING_WARNING, advice,
             "%s: applications log in as %s, which is locked after wrong PINs", partition, role);
@@ -83,7 +87,7 @@ void access_judge(const struct access_facts *facts, struct access_verdict *ret_v
     } else if (!facts->allowed) {
         say(verdict, FINDING_WARNING,
             "change \"user:\" under \"pkcs11:\" in the configuration, or have an administrator run "
-            "`quadhsm client grant`",
+            "`quadhsm client grant NAME --partition P`",
             "%s: this client may not log in as %s", facts->partition, facts->role);
     } else if (facts->user[0] != '\0') {
         judge_user(facts, verdict);

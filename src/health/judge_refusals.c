@@ -13,8 +13,8 @@ static const struct cause {
     {PEER_FAULT_OTHER_KEY, "it has another TLS key than the one with which it joined",
      "restore its folder tls, and find out who has changed it; if that folder is lost", true},
     {PEER_FAULT_OTHER_GENERATION, "a recovery has begun another generation of the cluster",
-     "find out where `quadhsm cluster recover` or `quadhsm backup restore` has run, and stop that "
-     "node if it is a drill; replace the nodes whose logs say that they are left out",
+     "find out where `quadhsm cluster recover` or `quadhsm backup restore FILE` has run, and stop "
+     "that node if it is a drill; replace the nodes whose logs say that they are left out",
      false},
     {PEER_FAULT_OLD_BUILD, "its build is too old for the cluster's format version",
      "install the build that the other nodes run", false},

@@ -75,7 +75,8 @@ static void judge_certificates(const struct judge *judge)
                       "see the leader's log, because the leader renews it", &first);
     (void)snprintf(whose, sizeof(whose), "client %s", facts->client_ends);
     judge_certificate(judge, FINDING_NO_NODE, facts->client_ends_unix_s, whose,
-                      "run `quadhsm client renew`, or `quadhsm client revoke` if nobody uses it",
+                      "run `quadhsm client renew NAME --dir DIR`, or `quadhsm client revoke NAME` "
+                      "if nobody uses it",
                       &first);
     for (unsigned i = 0; i < facts->node_count; i++) {
         (void)snprintf(whose, sizeof(whose), "node %.63s", facts->nodes[i].name);
@@ -93,30 +94,31 @@ static void judge_concerns(const struct judge *judge)
         enum finding_kind kind;
         const char *advice;
     } rows[FACTS_CONCERNS] = {
-        [FACTS_CREDENTIAL_ENDS] = {FINDING_CREDENTIAL_ENDS,
-                                   "give the program a new one with `quadhsm credential add`, or "
-                                   "run `quadhsm credential remove` if nobody uses it"},
+        [FACTS_CREDENTIAL_ENDS] =
+            {FINDING_CREDENTIAL_ENDS,
+             "give the program a new one with `quadhsm credential add USER --role ROLE`, or run "
+             "`quadhsm credential remove ID` if nobody uses it"},
         [FACTS_CREDENTIAL_WEAK] = {FINDING_CREDENTIAL_WEAK,
                                    "give the program a certificate with a stronger key, and run "
-                                   "`quadhsm credential add --replace`"},
+                                   "`quadhsm credential add USER --role ROLE --replace ID`"},
         [FACTS_CREDENTIAL_CLASH] =
             {FINDING_CREDENTIAL_CLASH,
-             "one certificate or JWT fits both; run `quadhsm credential remove` for "
-             "the wrong one, and see in which partition the program has keys"},
+             "one certificate or JWT fits both; run `quadhsm credential remove ID` for the wrong "
+             "one, and see in which partition the program has keys"},
         [FACTS_ROTATION_OVERDUE] = {FINDING_ROTATION_OVERDUE,
-                                    "`quadhsm key show` with this id prints the name, and `quadhsm "
-                                    "key rotate` says why it fails"},
+                                    "`quadhsm key show KEY` with this id prints the name, and "
+                                    "`quadhsm key rotate KEY` says why it fails"},
         [FACTS_GATEWAY_USERS] = {FINDING_GATEWAY_USERS,
                                  "see `quadhsm gateway revoked`; when a new gateway has the name, "
                                  "the partition's officer runs `quadhsm gateway reassign`, or ends "
                                  "this warning with its option --decline"},
         [FACTS_ISSUER_LATE] =
             {FINDING_ISSUER_LATE,
-             "JWTs with a key that it lacks are refused; run `quadhsm issuer refresh` as "
-             "its refresher, or name another one with `quadhsm issuer change`"},
+             "JWTs with a key that it lacks are refused; run `quadhsm issuer refresh` as its "
+             "refresher, or name another one with `quadhsm issuer change NAME`"},
         [FACTS_COPY_FAILED] = {FINDING_BACKUP,
                                "correct the cause, then repeat the copy there: `systemctl start "
-                               "quadhsm-backup`, the CronJob, or `quadhsm backup copy`"},
+                               "quadhsm-backup`, the CronJob, or `quadhsm backup copy DIR`"},
     };
 
     for (unsigned i = 0; i < FACTS_CONCERNS; i++) {
@@ -264,7 +266,7 @@ static void judge_room(const struct judge *judge)
     if (level != FINDING_OK) {
         findings_advise(ADD(judge, FINDING_ROOM, level, "%u of %u clients are enrolled",
                             facts->client_count, CLIENTS_MAX),
-                        "run `quadhsm client revoke` for those that nobody uses");
+                        "run `quadhsm client revoke NAME` for those that nobody uses");
     }
     for (unsigned i = 0; i < facts->partition_count; i++) {
         judge_objects(judge, &facts->partitions[i]);
@@ -308,8 +310,8 @@ static void judge_worn(const struct judge *judge, const struct facts_worn_key *k
                   id, key->partition, key->encryptions / (FACTS_GCM_LIMIT / 100u));
     findings_advise(finding,
                     key->named
-                        ? "find its name with `quadhsm key show %s`, and run `quadhsm key rotate`; "
-                          "for an older version, raise the name's --min-encrypt-version"
+                        ? "find its name with `quadhsm key show %s`, and run `quadhsm key rotate "
+                          "KEY`; for an older version, raise the name's --min-encrypt-version"
                         : "encrypt with a new key, and run `quadhsm key state %s deactivated`",
                     id);
 }
@@ -375,7 +377,7 @@ static bool judge_age(const struct judge *judge, const char *what, int64_t age_s
     if (days >= (int64_t)judge->limits->backup_days) {
         findings_advise(ADD(judge, FINDING_BACKUP, FINDING_WARNING, "%s is %" PRId64 " day%s old",
                             what, days, days == 1 ? "" : "s"),
-                        "run `quadhsm backup %s`, and see `systemctl status "
+                        "run `quadhsm backup %s DIR`, and see `systemctl status "
                         "quadhsm-backup.timer` on the nodes, or the CronJob",
                         action);
         return true;
@@ -383,7 +385,7 @@ static bool judge_age(const struct judge *judge, const char *what, int64_t age_s
     if (days < 0) {
         findings_advise(
             ADD(judge, FINDING_BACKUP, FINDING_WARNING, "%s is dated in the future", what),
-            "check the clocks of the nodes, then run `quadhsm backup %s`", action);
+            "check the clocks of the nodes, then run `quadhsm backup %s DIR`", action);
     }
     return days < 0;
 }
@@ -402,8 +404,8 @@ static void judge_backup(const struct judge *judge)
                facts->copy.uncopied_s / (int64_t)DAY_S >= (int64_t)judge->limits->backup_days) {
         findings_advise(ADD(judge, FINDING_BACKUP, FINDING_WARNING,
                             "no backup has a checked copy away from the nodes"),
-                        "run `quadhsm backup copy` each day, or `quadhsm backup record` after your "
-                        "own copy");
+                        "run `quadhsm backup copy DIR` each day, or `quadhsm backup record FILE` "
+                        "after your own copy");
     }
 }
 
@@ -454,8 +456,8 @@ static void judge_stolen(const struct judge *judge)
     }
     facts_names(judge->facts, nodes, names);
     finding = ADD(judge, FINDING_STOLEN, FINDING_CRITICAL, "a stolen host is a member: %s", names);
-    findings_advise(finding, "run `quadhsm node remove` for it, and reseal the cluster. If it is "
-                             "not stolen, run `quadhsm cluster stolen --forgive NAME`");
+    findings_advise(finding, "run `quadhsm node remove NAME` for it, and reseal the cluster. If it "
+                             "is not stolen, run `quadhsm cluster stolen --forgive NAME`");
     findings_brief(finding, "a stolen member");
 }
 
@@ -477,9 +479,11 @@ static void judge_custody(const struct judge *judge)
     findings_advise(finding,
                     "finish the `quadhsm deploy` command that has begun. Or, if the keepers have "
                     "the sheets, run `quadhsm backup handed-out ID`, and otherwise %s%s%s",
-                    key->recovery_pending ? "`quadhsm backup secret --replace`" : "",
+                    key->recovery_pending ? "`quadhsm backup secret --replace --out FILE`" : "",
                     both ? " and " : "",
-                    key->shares_pending ? "`quadhsm cluster unlock-shares --replace`" : "");
+                    key->shares_pending
+                        ? "`quadhsm cluster unlock-shares --replace --need M --of N --out DIR`"
+                        : "");
     findings_brief(finding, "secrets not handed out");
 }
 

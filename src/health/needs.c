@@ -97,7 +97,7 @@ static void judge_backup(const struct needs_facts *facts, struct need_result *re
     }
     cure(result,
          "copy one each day to a folder elsewhere or a remote of rclone, or see `quadhsm backup "
-         "record`",
+         "record FILE`",
          "quadhsm backup copy PLACE",
          copy->unix_s == 0 && !copy->superseded ? "backups: {to: PLACE}" : NULL);
     result->pods = backup_in_pods;
@@ -360,7 +360,7 @@ static const struct {
      " is in memory, so a reboot destroys the keys there",
      "on one node after the other: stop it, move the directory to a disk, and change data:",
      "give one node after the other a data volume on a disk, and replace it with `quadhsm node "
-     "replace`"},
+     "replace NAME`"},
     {NEEDS_PLACE_VOLATILE, NEED_LACKING, "a reboot destroys the unlock key of",
      ", because its unlock.file, or else NODE.tls-key in the folder of state:, is in memory or "
      "among temporary files",

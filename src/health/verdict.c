@@ -214,7 +214,7 @@ static void judge_service(const struct judge *judge, enum verdict_health health,
                                "%u more node%s can be lost before changes wait", outlook->spare,
                                outlook->spare == 1 ? "" : "s");
         findings_advise(finding, "bring back the nodes that are missing, or %s",
-                        outlook->replicas != 0 ? "run `quadhsm node promote` for a replica"
+                        outlook->replicas != 0 ? "run `quadhsm node promote NAME` for a replica"
                                                : "add one");
     }
     judge_keys(judge);

@@ -94,7 +94,7 @@ static const char *advise_tls(const char *text)
         return refused_here ? "correct this machine's clock; if it is right, the node's "
                               "certificate has ended: see `quadhsm node status` there"
                             : "by the node's clock this client's certificate has ended; run "
-                              "`quadhsm client renew` on the machine of a node";
+                              "`quadhsm client renew NAME --dir DIR` on the machine of a node";
     }
     if (refused_here) {
         return "\"ca:\" must name the cluster's own ca.crt from `quadhsm client enroll`, not your "
@@ -125,7 +125,8 @@ static const char *advise(const struct survey_visit *visit, enum qh_err err)
         return "make this address lead to the node that the cluster lists for it";
     case QH_ENOTENROLLED:
         return "the client was revoked, or the node is behind or cut off; if `quadhsm cluster "
-               "status` shows it in step, an administrator can run `quadhsm client enroll`";
+               "status` shows it in step, an administrator can run `quadhsm client enroll NAME "
+               "--out DIR`";
     case QH_ELOCKED:
         return "run `quadhsm node unlock` on that node";
     case QH_ESYSTEM:
@@ -275,8 +276,8 @@ static void judge_partitions(struct checkup_report *report, const Quadhsm__Respo
     }
     if (answer->slots->n_slots == 0) {
         checkup_report_add(report, "partition", FINDING_WARNING,
-                           "an administrator can run `quadhsm partition create` or `quadhsm client "
-                           "grant`",
+                           "an administrator can run `quadhsm partition create NAME` or `quadhsm "
+                           "client grant NAME --partition P`",
                            "this client may use no partition, so applications see no token");
     }
     cli_sort(answer->slots->slots, answer->slots->n_slots, sizeof(Quadhsm__Slot *), compare_names);

@@ -752,8 +752,8 @@ START_TEST(a_cluster_whose_secrets_are_not_handed_out_is_not_healthy)
     verdict_judge(&facts, &verdict_default_limits, &verdict);
     ck_assert_int_eq(finding->kind, FINDING_SECRETS_PENDING);
     ck_assert(findings_kind_degrades(finding->kind));
-    ck_assert((strstr(finding->advice, "backup secret --replace`") != NULL) == ((_i & 1) != 0));
-    ck_assert((strstr(finding->advice, "unlock-shares --replace`") != NULL) == ((_i & 2) != 0));
+    ck_assert((strstr(finding->advice, "backup secret --replace ") != NULL) == ((_i & 1) != 0));
+    ck_assert((strstr(finding->advice, "unlock-shares --replace ") != NULL) == ((_i & 2) != 0));
 }
 END_TEST
 
