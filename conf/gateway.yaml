@@ -19,7 +19,7 @@ transit:
   # connections: 4096
   # Further paths that show the same keys as transit/.
   # mounts: [team/keys]
-  # Whether users of co may delete keys. This also needs `quadhsm backup keep`.
+  # Whether users of co may delete keys. This also needs `quadhsm trash keep`.
   # allow_deletion: false
 
 # The external key store for AWS KMS, which needs a certificate from a public authority. deadline_ms limits a whole

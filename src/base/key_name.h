@@ -21,8 +21,8 @@
 #define KEY_NAME_MARGIN 100u
 
 /* The refusal of a name that does not exist, as a format for the name. */
-#define KEY_NAME_ABSENT                                                                          \
-    "no key has the name %s: if it was destroyed, restore it with quadhsm key undelete or from " \
+#define KEY_NAME_ABSENT                                                                           \
+    "no key has the name %s: if it was destroyed, restore it with quadhsm trash restore or from " \
     "a backup; otherwise make one with quadhsm key generate --name, or quadhsm key name"
 
 /* The objects of one version. */

@@ -224,6 +224,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/object/template.c src/cli/object/template.h \
 	src/cli/object/transfer.c src/cli/object/transfer.h \
 	src/cli/object/trash.c src/cli/object/trash.h \
+	src/cli/object/trash_commands.c \
 	src/cli/object/trash_keys.c src/cli/object/trash_private.h \
 	src/cli/offsite/copies.c src/cli/offsite/copies.h \
 	src/cli/offsite/destination.c src/cli/offsite/destination.h \

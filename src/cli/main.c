@@ -30,52 +30,29 @@ static bool is_one_command(const struct group *group)
     return groups_find_command(group, "") != NULL;
 }
 
-/* Return the next group of the overview that is, or is not, @one_command. */
-static const struct group *next_shown(const struct group *at, bool one_command)
-{
-    do {
-        at = groups_next(at);
-    } while (at != NULL && (at->text == NULL || is_one_command(at) != one_command));
-    return at;
-}
-
-/* The second half of the commands stands beside the first half. */
-static void print_two_columns(FILE *file)
-{
-    const struct group *left = NULL, *right = NULL;
-    unsigned count = 0, rows;
-
-    while ((left = next_shown(left, true)) != NULL) {
-        count++;
-    }
-    rows = (count + 1) / 2;
-    for (unsigned i = 0; i < rows; i++) {
-        right = next_shown(right, true);
-    }
-    while (rows-- > 0 && (left = next_shown(left, true)) != NULL) {
-        right = next_shown(right, true);
-        if (right != NULL) {
-            (void)fprintf(file, "  %-10s %-28s  %-8s %s\n", left->name, left->text, right->name,
-                          right->text);
-        } else {
-            (void)fprintf(file, "  %-10s %s\n", left->name, left->text);
-        }
-    }
-}
-
-/* Print the first words, on a screen of 24 lines and 80 columns. */
+/* Print the first words by task, on a screen of 24 lines and 80 columns. */
 static void overview_print(FILE *file)
 {
     (void)fputs(USAGE, file);
-    print_two_columns(file);
-    (void)fputs("groups (--help explains each, and `quadhsm help --all` lists all commands):\n",
-                file);
-    for (const struct group *at = next_shown(NULL, false); at != NULL; at = next_shown(at, false)) {
-        (void)fprintf(file, "  %-10s %s\n", at->name, at->text);
+    for (const struct group *left = NULL; (left = groups_next(left)) != NULL;) {
+        const struct group *right = groups_next(left);
+
+        if (left->heading != NULL) {
+            (void)fprintf(file, "%s\n", left->heading);
+        }
+        if (right == NULL || right->heading != NULL) {
+            (void)fprintf(file, "  %-10s %s\n", left->name, left->text);
+            continue;
+        }
+        (void)fprintf(file, "  %-10s %-*s  %-10s %s\n", left->name, (int)GROUPS_TEXT_LENGTH_MAX,
+                      left->text, right->name, right->text);
+        left = right;
     }
+    (void)fputs("--help explains each, and `quadhsm help --all` lists all commands.\n", file);
 }
 
-static void print_commands(const struct group *group, FILE *file)
+/* @gap stands before each heading. */
+static void print_commands(const struct group *group, const char *gap, FILE *file)
 {
     const struct command *at = NULL;
     size_t width = 0;
@@ -85,27 +62,35 @@ static void print_commands(const struct group *group, FILE *file)
     }
     (void)fprintf(file, "\n%s: %s\n", group->name, group->text);
     while ((at = groups_next_command(group, at)) != NULL) {
+        if (groups_heading(group, at) != NULL) {
+            (void)fprintf(file, "%s%s\n", gap, groups_heading(group, at));
+        }
         (void)fprintf(file, "  quadhsm %s %-*s  %s\n", at->group, (int)width, at->name,
                       at->summary);
     }
 }
 
-/* Print the commands of one group, or of all groups. */
 static void overview_print_group(const struct group *group, FILE *file)
 {
     (void)fprintf(file, "usage: quadhsm %s COMMAND [options]\n", group->name);
-    print_commands(group, file);
+    print_commands(group, "\n", file);
     (void)fprintf(file, "\n`quadhsm %s COMMAND --help` explains a command.\n", group->name);
 }
 
 static void overview_print_all(FILE *file)
 {
-    (void)fputs(USAGE "\ncommands:\n", file);
-    for (const struct group *at = next_shown(NULL, true); at != NULL; at = next_shown(at, true)) {
-        (void)fprintf(file, "  quadhsm %-10s %s\n", at->name, at->commands->summary);
-    }
-    for (const struct group *at = next_shown(NULL, false); at != NULL; at = next_shown(at, false)) {
-        print_commands(at, file);
+    (void)fputs(USAGE, file);
+    for (const struct group *at = NULL; (at = groups_next(at)) != NULL;) {
+        if (at->heading != NULL) {
+            (void)fprintf(file, "\n== %s ==\n", at->heading);
+        }
+        if (is_one_command(at)) {
+            (void)fprintf(file, "%s  quadhsm %-10s %s\n",
+                          at->heading != NULL || !is_one_command(at - 1) ? "\n" : "", at->name,
+                          at->commands->summary);
+        } else {
+            print_commands(at, " ", file);
+        }
     }
     (void)fputs("\n--help explains each command. See also quadhsm(1).\n\n" OUTPUT_EXIT_HELP, file);
 }
@@ -221,6 +206,9 @@ static int run_command(const struct command *command, const struct old_command *
     }
     if (cli.options.help) {
         return print_help(command, old, output);
+    }
+    if (old != NULL) { /* Rules about commands know only their present names. */
+        cli.options.command = groups_old_runs(old);
     }
     /* The exit status of the check is its result, even without the output. */
     if (command->run != groups_monitor.run && outfile_check_streams(output) != EXIT_DONE) {

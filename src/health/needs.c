@@ -138,7 +138,7 @@ static void judge_keep(const struct needs_facts *facts, struct need_result *resu
         say(result, NEED_LACKING,
             "deleted keys are %s%s, so one wrong command loses a key that is in no backup",
             facts->keep_s > 0 ? "kept only for " : "not kept", facts->keep_s > 0 ? period : "");
-        cure(result, "keep them for some days", "quadhsm backup keep 7d", "keep_deleted: 7d");
+        cure(result, "keep them for some days", "quadhsm trash keep 7d", "keep_deleted: 7d");
     }
 }
 

@@ -290,9 +290,9 @@ def disabled() -> None:
 
 
 def destroyed() -> None:
-    expect(xks("keys/short/metadata"), 404, "key undelete")
-    expect(xks("keys/short/encrypt", plaintext=""), 404, "key undelete")
-    expect(azure("short-v1/metadata"), 404, "key undelete")
+    expect(xks("keys/short/metadata"), 404, "trash restore")
+    expect(xks("keys/short/encrypt", plaintext=""), 404, "trash restore")
+    expect(azure("short-v1/metadata"), 404, "trash restore")
 
 
 def steady() -> None:

@@ -199,12 +199,12 @@ def login(options: str) -> str:
 
 
 def state() -> Iterator[str]:
-    for line in ["partition list", "partition deleted", "client list", "backup show", "cluster limits", "cluster prefer",
+    for line in ["partition list", "trash list-partitions", "client list", "backup show", "cluster limits", "cluster prefer",
                  "cluster repair", "cluster format", f"cluster unlock-policy {SO}", "node list", "approval policy", "approval list",
                  "other key list --partition apps --pin-file pins/co"]:
         yield from listed(line)
     for partition in SHARED:
-        for line in ("key deleted", "user list", "credential list", "issuer list", "rights list"):
+        for line in ("trash list", "user list", "credential list", "issuer list", "rights list"):
             yield from listed(f"{line} --partition {partition} --pin-file pins/po")
         for key in library(partition).find():
             values = {name: library(partition).attribute(key, name) for name in ["LABEL", *ATTRIBUTES]}

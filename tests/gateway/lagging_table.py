@@ -32,7 +32,7 @@ def made(partition: str) -> str:
 
 
 def renamed(partition: str) -> str:
-    return f"partition delete {partition} --force --yes {{so}}; partition undelete {partition} --name {partition}-old {{so}}"
+    return f"partition delete {partition} --force --yes {{so}}; trash restore-partition {partition} --name {partition}-old {{so}}"
 
 
 # ---- keys
@@ -50,7 +50,7 @@ OF_KEYS = [
     History("the name has got a version", "make NAME", "key rotate {x} {co}"),
     History("the name has gone to another key", "make NAME", f"{DESTROY}; make NAME"),
     History("the key was destroyed", "make LABEL", DESTROY),
-    History("the key was undeleted", f"make LABEL; {DESTROY}", "key undelete {x} {po}"),
+    History("the key was undeleted", f"make LABEL; {DESTROY}", "trash restore {x} {po}"),
     History("the trash has got a second key with the label", f"make LABEL; {DESTROY}", f"make LABEL; {DESTROY}"),
     History("the key was disabled and tagged", "make NAME", "key disable {x} {co}; key tag {x} --set other=1 {co}"),
     History("the key was enabled", "make NAME; key disable {x} {co}", "key enable {x} {co}"),
@@ -59,8 +59,8 @@ OF_EXTRACTABLE = [History(title, extractable(before), extractable(meanwhile), pa
                   for title, before, meanwhile, partition in OF_KEYS]
 KEY_LINES = [
     DESTROY, "key disable {x} {co}", "key enable {x} {co}", "key state {x} compromised --yes {co}", "key rotate {x} {co}",
-    "key tag {x} --set owner=me {co}", "key name {x} {co}", "key set {x} --min-decrypt-version 2 {co}", "key undelete {x} {po}",
-    "key purge {x} --yes {po}", "zeroize key {x} --whole --yes {co}", "key generate --type aes:256 --name {x} {co}",
+    "key tag {x} --set owner=me {co}", "key name {x} {co}", "key set {x} --min-decrypt-version 2 {co}", "trash restore {x} {po}",
+    "trash purge {x} --yes {po}", "zeroize key {x} --whole --yes {co}", "key generate --type aes:256 --name {x} {co}",
     "backup restore-key before.qhbackup {x} --partition {p} --recovery recovery.txt {so}"]
 ALLOW = 'Transit POST keys/{x}/config {{"deletion_allowed":true}}'
 DELETABLE = f"make NAME; {ALLOW}"
@@ -125,10 +125,10 @@ PLAIN: list[tuple[list[str], list[History], str]] = [
     ([OUTWARDS], [History("the source has got a key", made("{x}"), EXTRACTABLE)], ""),
     ([INWARDS], [History("the copy was destroyed", ";".join(f"other {line}" for line in [*made("{x}").split(";"), EXTRACTABLE])
                          + f"; {INWARDS}", DESTROY)], ""),
-    ([DELETE, ZEROIZE, RESTORE, "partition init {x} --yes --pin-file pins/po", "partition rules {x} --fips on {so}",
+    ([DELETE, ZEROIZE, RESTORE, "partition reset {x} --yes --pin-file pins/po", "partition rules {x} --fips on {so}",
       "role init --role cu --new-pin-file pins/cu {po}", "role passwd --role co --new-pin-file pins/cu {co}"], [RENAMED], ""),
-    ([RESTORE], [History("a key was purged", FILLED, "key destroy {x} --yes {co}; key purge {x} --yes {po}", "{x}")], ""),
-    (["partition purge {x} --yes {so}", "partition undelete {x} {so}", "partition create {x} {so}", RESTORE], OF_DELETED, ""),
+    ([RESTORE], [History("a key was purged", FILLED, "key destroy {x} --yes {co}; trash purge {x} --yes {po}", "{x}")], ""),
+    (["trash purge-partition {x} --yes {so}", "trash restore-partition {x} {so}", "partition create {x} {so}", RESTORE], OF_DELETED, ""),
     (["partition rules {x} --fips on {so}"],
      [History("other rules were set", "partition create {x} {so}", "partition rules {x} --export never --rsa-min 3072 {so}")], ""),
     ([OVERLAP], [History("the same command has run", made("{x}"), OVERLAP, "{x}"),
@@ -150,7 +150,7 @@ PLAIN: list[tuple[list[str], list[History], str]] = [
     ([GRANT, DENY], [History("access was granted", CLIENT, GRANT, "spare"),
                      History("access was denied", f"{CLIENT}; {GRANT}", DENY, "spare"),
                      History("the name has gone to another partition", f"{CLIENT}; {GRANT}", GRANT, "store")], ""),
-    setting("keep_s", "backup keep 7d {so}", "backup keep 30d {so}"),
+    setting("keep_s", "trash keep 7d {so}", "trash keep 30d {so}"),
     setting("cluster limits", "cluster limits --store-mib 1000 {so}", "cluster limits --store-mib 900 --partitions 63 {so}"),
     setting("cluster prefer", "cluster prefer --none {so}", "cluster prefer east {so}"),
     setting("cluster repair", "cluster repair --off --yes {so}", "cluster repair --after 30d --yes {so}"),
@@ -192,12 +192,12 @@ READS: list[tuple[list[str], list[History], str]] = [
     (["key verify {x} --in secret --signature {x}.meanwhile {co}"], of_uses("ec:P-256", SIGN), ""),
     ([ENCRYPT], of_uses("aes:256"), ""),
     (["key decrypt {x} --in {x}.meanwhile --out {x}.{run} {co}"], of_uses("aes:256", ENCRYPT) + of_uses("rsa:2048", ENCRYPT), ""),
-    (["key list {co}", "key deleted {po}"],
+    (["key list {co}", "trash list {po}"],
      [History("a key was destroyed", "make LABEL", DESTROY)], ""),
     (["key trusted {po}"], OF_TRUST[:1], ""),
     (["partition show {x}", "partition rules {x}", "partition list", "key list {co}"],
      [History("the partition is new", "", made("{x}"), "{x}")], ""),
-    (["partition deleted"], [History("a partition was deleted", FILLED, DELETE, "{x}")], ""),
+    (["trash list-partitions"], [History("a partition was deleted", FILLED, DELETE, "{x}")], ""),
     (["user list {po}", "key list --partition {p} --user {x} --pin-file pins/cu"], of_users(USER), ""),
     (["credential list {po}"], [History("the credential is new", PROGRAM, CREDENTIAL)], ""),
     (["rights list {x} {po}", "rights who {x} {po}", "rights explain {x} manage {x} {po}"],
@@ -208,7 +208,7 @@ READS: list[tuple[list[str], list[History], str]] = [
      [History("a client was revoked", CLIENT, REVOKE)], ""),
     (["cluster stolen"], [History("a host was stolen", "", "cluster stolen --add {x}=192.0.2.3 {so}")], ""),
     (["cluster exposure --json {so}"], [History("the list was acknowledged", "", "cluster exposure --acknowledge {so}")], ""),
-    (["backup show"], [History("the setting was changed", "", "backup keep 30d {so}")], ""),
+    (["backup show", "trash keep"], [History("the setting was changed", "", "trash keep 30d {so}")], ""),
     (["cluster limits"], [History("the setting was changed", "", "cluster limits --store-mib 900 {so}")], ""),
     (["cluster format"], [History("the format was held", "cluster format --auto --yes {so}", "cluster format --hold {so}")], ""),
     (["cluster prefer"], [History("the setting was changed", "", "cluster prefer east {so}")], ""),
@@ -244,7 +244,7 @@ NO_CASE = {
     "it would change the nodes, secrets or clients that the other cases depend on": """
         client renew, cluster transfer, cluster unlock-policy, node demote, node drain, node promote, node remove, node replace""",
     "it combines the requests of commands that have cases": """
-        audit export, audit receipt, audit verify, deploy apply, deploy plan, deploy relay, deploy restart,
+        audit export, audit receipt, audit verify, deploy apply, deploy plan, deploy restart,
         deploy recover, deploy replace, deploy reseal, deploy restore, deploy upgrade, gateway connect,
         gateway create, login, migrate softhsm"""}
 

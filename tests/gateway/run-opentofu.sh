@@ -64,7 +64,7 @@ manages() { # COMMAND
     client_changes tofu -chdir=keys "$1" -no-color -auto-approve
 }
 run tofu -chdir=keys init -no-color -plugin-dir="$conda/${client_plugin%%=*}/plugins"
-run guide officer 'backup keep'
+run guide officer 'trash keep'
 run nodes_catch_up alpha beta
 check "the Vault provider makes a key" manages apply
 check "which encrypts" gateway_answers 200 vault:v1: app POST transit/encrypt/orders '{"plaintext": ""}'

@@ -61,7 +61,7 @@ check "and does not take the setting" gateway_answers 400 allow_deletion shop PO
 run process_stop gateway INT
 gateway_config '  allow_deletion: true'
 run gateway_start
-check "a cluster that keeps nothing refuses it too" gateway_answers 400 'backup keep' shop POST transit/keys/mounted/config "$allowed"
+check "a cluster that keeps nothing refuses it too" gateway_answers 400 'trash keep' shop POST transit/keys/mounted/config "$allowed"
 run officer backup keep 1d
 run key tag mounted --set owner=shop
 run nodes_catch_up alpha beta
@@ -70,7 +70,7 @@ check "a key shows the setting" gateway_answers 200 '"deletion_allowed":true' sh
 check "and keeps its other tags" prints owner key show mounted
 check "a user of cu cannot delete it" gateway_answers 403 errors reader DELETE transit/keys/mounted
 run officer backup keep none
-check "nor can anybody while the cluster keeps nothing" gateway_answers 400 'backup keep' shop DELETE transit/keys/mounted
+check "nor can anybody while the cluster keeps nothing" gateway_answers 400 'trash keep' shop DELETE transit/keys/mounted
 run officer backup keep 1d
 check "otherwise it is deleted" prints '^status 204' gateway_ask shop DELETE transit/keys/mounted
 run nodes_catch_up alpha beta

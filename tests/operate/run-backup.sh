@@ -131,10 +131,10 @@ sed 's/^3: ./3: U/' "$work/recovery.txt" >"$work/typo.txt"
 check_refused "a typing error is found in its line" 1 "line 3" "$quadhsm" backup verify "$file" --recovery "$work/typo.txt"
 check_refused "what is no backup is refused" 1 "no backup" "$quadhsm" backup verify "$work/alpha.yaml"
 
-check "a period is chosen" guide officer 'backup keep'
+check "a period is chosen" guide officer 'trash keep'
 check "a partition is deleted" guide officer 'partition delete '
-check "it is among the deleted ones" soon prints "^web +130" guide "$quadhsm" 'partition deleted'
-check "it comes back" prints "130 keys" guide officer 'partition undelete'
+check "it is among the deleted ones" soon prints "^web +130" guide "$quadhsm" 'trash list-partitions'
+check "it comes back" prints "130 keys" guide officer 'trash restore-partition'
 check "it is deleted again" officer partition delete web --force --yes
 run officer partition purge web --yes
 check "it is restored from the backup" prints "130 keys" guide officer restore-partition --yes

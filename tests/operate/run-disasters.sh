@@ -159,7 +159,7 @@ lost_the_recovery_secret() {
 
 lost_a_key() {
     officer backup keep 1d && key destroy key --yes &&
-        guide with_approval 'key undelete' --pin-file "$pins/po"
+        guide with_approval 'trash restore' --pin-file "$pins/po"
 }
 
 lost_a_key_that_is_not_in_the_trash() {
@@ -169,7 +169,7 @@ lost_a_key_that_is_not_in_the_trash() {
 }
 
 lost_a_partition() {
-    officer partition delete apps --force --yes && guide officer 'partition undelete'
+    officer partition delete apps --force --yes && guide officer 'trash restore-partition'
 }
 
 lost_a_partition_that_is_not_in_the_trash() {

@@ -127,7 +127,7 @@ new_client() { client_make "other$stored" apps; }
 run each leave 56
 check "objects are refused in the end" soon store_more
 check "the refusal names nodes, figures and the way out" soon when_filled fails_with 1 \
-    'refuses changes that grow the store: .* needs [0-9]+ MiB .* [a-z]+ has [0-9]+ MiB.*quadhsm key purge' \
+    'refuses changes that grow the store: .* needs [0-9]+ MiB .* [a-z]+ has [0-9]+ MiB.*quadhsm trash purge' \
     key generate --type ec:P-256 --label refused
 check "a client is refused too" soon when_filled fails_with 1 'grow the store' new_client
 check "each node starts again" each restart true

@@ -111,7 +111,7 @@ check_refused "a key that does not exist is not zeroized" 1 "not found" zeroize_
 check_refused "nor one without a confirmation" 2 "yes" zeroize_key first
 check_refused "nor with the PIN of cu" 4 "PIN" zeroize key first --partition apps --pin-file "$pins/cu" --yes
 check "it is still there" key show first
-check "a key is zeroized" prints 'copies inside: .*key deleted' zeroize_key first --yes
+check "a key is zeroized" prints 'copies inside: .*trash list' zeroize_key first --yes
 run nodes_catch_up alpha beta
 check_refused "it is gone" 1 "not found" key show first
 check_refused "and cannot be restored" 1 "not found" approved "$quadhsm" key undelete first --partition apps --pin-file "$pins/po"

@@ -70,7 +70,7 @@ check "and of the old password" grep "never set the old one" plan
 check "and that the cluster was not frozen" grep "was not frozen" plan
 check "it has the end of the grace" grep "the grace ends at about 2" plan
 check "a client has its date and its rights" grep -E "idle +2[0-9]{3}-.* for no partition" plan
-check "the settings are those of the result" grep "backup keep: not set.*members unlock: no" plan
+check "the settings are those of the result" grep "trash keep: not set.*members unlock: no" plan
 check "the secrets are split as before" has_files new audit.pub ca.crt recovery/share-{1,2,3}.txt resealed.qhbackup so-password \
     unlock-shares/share-{1,2}.txt
 check "only the public files are readable" prints_no . find new -perm /077 ! -name ca.crt ! -name audit.pub

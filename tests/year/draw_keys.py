@@ -16,7 +16,7 @@ NO_RULES = "--mechanisms any --rsa-min none --ec-min none --objects none --uniqu
 
 def backup_keep(owner: Owner, choices: Sequence[int] = (0, 7, 90, 365)) -> None:
     days = owner.pick(choices)
-    owner.change(f"backup keep {f'{days}d' if days else 'none'} {owner.officer()}")
+    owner.change(f"trash keep {f'{days}d' if days else 'none'} {owner.officer()}")
     owner.records.keep = days * DAY
 
 
@@ -96,7 +96,7 @@ def destroyed(owner: Owner, partition: Partition, label: str) -> None:
 def partition_init(owner: Owner) -> None:
     name = owner.pick(owner.records.partitions)
     partition = owner.records.partitions[name]
-    owner.change(f"partition init {name} --yes --pin-file {owner.pin(name, 'po')}")
+    owner.change(f"partition reset {name} --yes --pin-file {owner.pin(name, 'po')}")
     partition.pins, partition.users = {"po": partition.pins["po"]}, {}
     for label in list(partition.keys):
         destroyed(owner, partition, label)
@@ -125,7 +125,7 @@ def any_deleted(owner: Owner) -> str:
 
 def partition_undelete(owner: Owner, name: str = "") -> None:
     name = name or any_deleted(owner)
-    command = f"partition undelete {name} {owner.officer()}"
+    command = f"trash restore-partition {name} {owner.officer()}"
     if has_room(owner):
         owner.change(command, is_listed(name))
     elif not owner.may(command):
@@ -135,7 +135,7 @@ def partition_undelete(owner: Owner, name: str = "") -> None:
 
 def partition_purge(owner: Owner) -> None:
     name = any_deleted(owner)
-    owner.change(f"partition purge {name} --yes {owner.officer()}", f"prints_no '^{name} ' qh partition deleted")
+    owner.change(f"trash purge-partition {name} --yes {owner.officer()}", f"prints_no '^{name} ' qh trash list-partitions")
     del owner.records.deleted[name]
 
 
@@ -214,13 +214,13 @@ def key_undelete(owner: Owner) -> None:
     loosen(owner, name)
     partition = owner.records.partitions[name]
     proof = has_key(label, owner.role(name, "co"))
-    owner.change(f"key undelete {label} {owner.role(name, 'po')}", proof)
+    owner.change(f"trash restore {label} {owner.role(name, 'po')}", proof)
     partition.keys[label] = partition.destroyed.pop(label)
 
 
 def key_purge(owner: Owner) -> None:
     name, label = any_destroyed(owner)
-    owner.must(f"key purge {label} --yes {owner.role(name, 'po')}")
+    owner.must(f"trash purge {label} --yes {owner.role(name, 'po')}")
     del owner.records.partitions[name].destroyed[label]
 
 

@@ -87,9 +87,9 @@ def twins(owner: Owner) -> None:
     owner.must(f"key destroy {own[1]} --yes {login}")
     expect()
     owner.must(f"backup restore-key {backup} {own[0]} --partition {name} {restoring}" if backup
-               else f"key undelete {own[0]} {po}")
+               else f"trash restore {own[0]} {po}")
     expect(first)
-    owner.must(f"key purge {own[1]} --yes {po}")
+    owner.must(f"trash purge {own[1]} --yes {po}")
     expect(first)
     owner.records.partitions[name].keys[label] = Key(key_id, "ECDSA-SHA256")
     sign(owner, name, label)
@@ -108,7 +108,7 @@ def rename(owner: Owner) -> None:
     records.partitions_max = 64
     backup, restoring = back_up(owner)
     owner.must(f"partition delete {old} --force --yes {owner.officer()}")
-    owner.change(f"partition undelete {old} --name {new} {owner.officer()}", f"prints '^{new} ' qh partition list")
+    owner.change(f"trash restore-partition {old} --name {new} {owner.officer()}", f"prints '^{new} ' qh partition list")
     records.partitions[new] = records.partitions.pop(old)
     owner.must(f"partition create {old} {owner.officer()}")
     records.partitions[old] = Partition(owner.number())

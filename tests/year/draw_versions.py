@@ -104,7 +104,7 @@ def attempt(owner: Owner, command: str) -> None:
 def undelete_name(owner: Owner, partition: str, name: str) -> None:
     its = owner.records.partitions[partition].names[name]
     loosen(owner, partition)
-    attempt(owner, f"key undelete {name} {owner.role(partition, 'po')}")
+    attempt(owner, f"trash restore {name} {owner.role(partition, 'po')}")
     its.bring_back(its.destroyed)
 
 
@@ -152,7 +152,7 @@ def restore_older_name(owner: Owner) -> None:
     older, partition, name = two_backups(owner)
     end_name(owner, partition, name)
     if owner.records.has_trash() and owner.chance(0.7):
-        owner.must(f"key purge {name} --yes {owner.role(partition, 'po')}")
+        owner.must(f"trash purge {name} --yes {owner.role(partition, 'po')}")
         owner.records.partitions[partition].names[name].destroyed = []
     restore_name(owner, older, partition, name)
     rotate_name(owner, partition, name)

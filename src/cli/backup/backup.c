@@ -1,4 +1,4 @@
-/* `quadhsm backup`: the recovery secret, the period of the trash, and the table of the group. */
+/* `quadhsm backup`: the recovery secret, its state, and the table of the group. */
 #include <sodium.h>
 #include <string.h>
 
@@ -6,6 +6,7 @@
 #include "cli/backup/ask.h"
 #include "cli/backup/commands.h"
 #include "cli/backup/custody.h"
+#include "cli/object/trash.h"
 #include "cli/reach/cluster_state.h"
 #include "cli/shares/share_input.h"
 #include "cli/shares/share_sheets.h"
@@ -13,20 +14,12 @@
 
 /* ---- the recovery secret ---- */
 
-/* Owns: wire_message_free() of *ret_response, whose result has the settings. */
-static QH_RESULT ask_settings(struct cli *cli, Quadhsm__Response **ret_response)
-{
-    Quadhsm__KeptList list = {0};
-
-    return backup_ask_newer(cli, CLI_OP(kept_list, &list), CLI_RESULT(KEPT), ret_response);
-}
-
 /* Return true if an earlier call has stored the key. Sending it again would need a new approval. */
 static bool has_key(struct cli *cli, const uint8_t id[RECOVERY_ID_SIZE])
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
 
-    return ask_settings(cli, &response) == QH_OK &&
+    return trash_ask_settings(cli, &response) == QH_OK &&
            response->kept->backup_key_id.len == RECOVERY_ID_SIZE &&
            sodium_memcmp(response->kept->backup_key_id.data, id, RECOVERY_ID_SIZE) == 0;
 }
@@ -41,7 +34,7 @@ static int send_key(struct cli *cli, uint8_t public[RECOVERY_PUBLIC_SIZE],
     if (options_flag(&cli->options, "again") && has_key(cli, id)) {
         return EXIT_DONE;
     }
-    err = backup_ask_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
+    err = cli_try_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
     return err == QH_OK ? EXIT_DONE
                         : share_sheets_fail(cli, err, "registering the recovery secret");
 }
@@ -185,7 +178,7 @@ static int run_show(struct cli *cli)
     if (status != EXIT_DONE) {
         return status;
     }
-    err = ask_settings(cli, &response);
+    err = trash_ask_settings(cli, &response);
     if (err != QH_OK) {
         return cli_fail(cli, (int)err, "asking for the settings");
     }
@@ -214,58 +207,6 @@ static int run_show(struct cli *cli)
                response->kept->keep_s > 0 ? "can be restored for " : "cannot be restored",
                response->kept->keep_s > 0 ? period : "");
     return EXIT_DONE;
-}
-
-/* The policy on approvals can make the period longer than @asked_s. */
-static int tell_period(struct cli *cli, uint32_t asked_s)
-{
-    ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    char period[DURATION_TEXT_ROOM];
-    uint32_t keep_s;
-    json_t *result;
-    enum qh_err err = ask_settings(cli, &response);
-
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "the period is changed, but asking for its effect failed");
-    }
-    keep_s = response->kept->keep_s;
-    duration_text(keep_s, period);
-    result = json_pack("{s:I}", "keep_s", (json_int_t)keep_s);
-    if (keep_s > 0) {
-        return output_result(
-            &cli->output, result,
-            "partitions and keys that are deleted from now on can be restored for %s%s: see "
-            "`quadhsm partition deleted` and `quadhsm key deleted`",
-            period, keep_s > asked_s ? ", the least period while officers approve deletions" : "");
-    }
-    return output_result(
-        &cli->output, result,
-        "partitions and keys that are deleted from now on cannot be restored. Encrypted "
-        "copies remain in backups, and on the nodes' disks until their next snapshots. "
-        "Earlier deletions stay restorable until their period ends, or until `quadhsm "
-        "partition purge`");
-}
-
-static int run_keep(struct cli *cli)
-{
-    const char *text = options_argument(&cli->options, 0);
-    Quadhsm__BackupSettings settings = {.keep_case = QUADHSM__BACKUP_SETTINGS__KEEP_KEEP_S};
-    enum qh_err err;
-    int status;
-
-    if (strcmp(text, "none") != 0 && strcmp(text, "0") != 0 &&
-        !duration_parse(text, &settings.keep_s)) {
-        return output_misuse(&cli->output, "\"%s\" is no period: write 7d or 12h, or none", text);
-    }
-    status = cli_login_so(cli);
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    err = backup_ask_newer(cli, CLI_OP(backup_settings, &settings), CLI_ANY_RESULT, NULL);
-    if (err != QH_OK) {
-        return cli_fail(cli, (int)err, "changing the period");
-    }
-    return tell_period(cli, settings.keep_s);
 }
 
 /* ---- the table ---- */
@@ -380,11 +321,6 @@ const struct command backup_commands[] = {
      "restore-key` and `restore-partition` take it. The folder then has only the backup.",
      "quadhsm backup reseal last.qhbackup --recovery recovery.txt --out new", backup_reseal_options,
      NULL, backup_reseal_run},
-    {"backup", "keep", "TIME", 1, 1, "Set how long deleted partitions and keys can be restored.",
-     "TIME is a duration of up to a year, such as 7d or 12h, or none. A new cluster keeps\n"
-     "nothing. While the policy on approvals has delete, the period is at least 7 days, and a\n"
-     "shorter one than before needs an approval.",
-     "quadhsm backup keep 7d", NULL, cli_so_options, run_keep},
     {"backup", "restore-partition", "FILE PARTITION", 2, 2,
      "Restore a partition from a backup of this cluster.",
      "Restores a deleted partition with its PINs, users, rules and keys. If the partition still\n"

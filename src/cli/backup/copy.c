@@ -168,7 +168,7 @@ static int record_backup(struct job *job, const struct backup_reader *reader)
     if (status != EXIT_DONE) {
         return status;
     }
-    err = backup_ask_newer(job->cli, CLI_OP(backup_done, &done), CLI_ANY_RESULT, NULL);
+    err = cli_try_newer(job->cli, CLI_OP(backup_done, &done), CLI_ANY_RESULT, NULL);
     return err == QH_OK ? EXIT_DONE : cli_fail(job->cli, (int)err, "recording the backup");
 }
 

@@ -391,7 +391,7 @@ static void note_objects(struct restoring *restoring)
     if (plan->destroyed_count > 0 && restoring->key == NULL) {
         backup_input_note(restoring->left_out,
                           "objects that were destroyed before the backup (%" PRIu64
-                          "): `quadhsm key deleted` shows those that are still kept",
+                          "): `quadhsm trash list` shows those that are still kept",
                           plan->destroyed_count);
     }
 }
@@ -765,11 +765,12 @@ int backup_part_key(struct cli *cli)
     keyref_read(restoring.key, &restoring.ref);
     status = open_all(&restoring, options_text(&cli->options, "partition"));
     if (status == EXIT_DONE && !restoring.exists && restoring.has_namesake) {
-        status = output_fail(&cli->output, QH_ENOTFOUND,
-                             "the partition of this name is another one than in the backup, and a "
-                             "key returns only to its own: bring that back with `quadhsm partition "
-                             "undelete --name`, or delete the new one and restore the partition",
-                             "restoring key %s", restoring.key);
+        status = output_fail(
+            &cli->output, QH_ENOTFOUND,
+            "the partition of this name is another one than in the backup, and a "
+            "key returns only to its own: bring that back with `quadhsm trash restore-partition "
+            "--name`, or delete the new one and restore the partition",
+            "restoring key %s", restoring.key);
     }
     status = status == EXIT_DONE ? log_in(&restoring) : status;
     status = status == EXIT_DONE ? send_objects(&restoring) : status;

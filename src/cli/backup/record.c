@@ -100,7 +100,7 @@ static QH_RESULT tell(struct cli *cli, Quadhsm__BackupCopied *copied)
             return err;
         }
     }
-    return backup_ask_newer(cli, CLI_OP(backup_copied, copied), CLI_ANY_RESULT, NULL);
+    return cli_try_newer(cli, CLI_OP(backup_copied, copied), CLI_ANY_RESULT, NULL);
 }
 
 static char *fit(const char *text, char ret_text[TEXT_ROOM])

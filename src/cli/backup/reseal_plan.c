@@ -122,7 +122,7 @@ static void add_settings(struct listing *listing, const struct directory *direct
 
     duration_text(directory->keep_s, period);
     add_row(listing, record_key_settings(), "settings", directory->cluster_name, 0,
-            "approvals: %u, backup keep: %s, shared password: %s, members unlock: %s",
+            "approvals: %u, trash keep: %s, shared password: %s, members unlock: %s",
             directory->approvals_needed, directory->keep_s > 0 ? period : "not set",
             directory->so.verifier[0] != '\0' ? "yes" : "no",
             made->unlock_by_member ? "yes" : "no");

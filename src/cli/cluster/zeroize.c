@@ -243,7 +243,7 @@ static const char *find_obstacle(const struct zeroizing *zeroizing, bool whole,
         }
         if (shares_id(set, object)) {
             return "nothing was destroyed, because an older node gave its object id to another key "
-                   "as well: purge the records in `quadhsm key deleted` first, after undeleting a "
+                   "as well: purge the records in `quadhsm trash list` first, after undeleting a "
                    "key that "
                    "you need";
         }
@@ -262,7 +262,7 @@ static bool is_doomed(const struct keyref_set *set, const struct keyref_object *
 
 static const char head_advice[] =
     "the name object stays, because another name of this spelling has the same object id. It has "
-    "no key, and `quadhsm key destroy` or `quadhsm key purge` removes it";
+    "no key, and `quadhsm key destroy` or `quadhsm trash purge` removes it";
 
 /* Take the mark from name objects whose id is also that of one which stays. */
 static bool spare_shared_heads(struct keyref_set *set)
@@ -315,7 +315,7 @@ static int choose_keys(struct zeroizing *zeroizing)
         return output_fail(output, QH_EREFUSED, head_advice, "key %s", zeroizing->name);
     }
     obstacle = keyref_explain_folder(
-        set, zeroizing->name, "\n`quadhsm key list` and `quadhsm key deleted` show which exist",
+        set, zeroizing->name, "\n`quadhsm key list` and `quadhsm trash list` show which exist",
         detail);
     return output_fail(output, QH_ENOTFOUND, obstacle, "key %s", zeroizing->name);
 }
@@ -506,10 +506,11 @@ static int find_partition(struct cli *cli, const char *name, uint8_t ret_id[PART
     }
     if (response->partitions->n_partitions != 1 ||
         response->partitions->partitions[0]->partition.len != PARTITION_ID_SIZE) {
-        return output_fail(&cli->output, QH_ENOTFOUND,
-                           "\n`quadhsm partition list` names them, and `quadhsm partition purge` "
-                           "removes a deleted one",
-                           "partition %s", name);
+        return output_fail(
+            &cli->output, QH_ENOTFOUND,
+            "\n`quadhsm partition list` names them, and `quadhsm trash purge-partition` "
+            "removes a deleted one",
+            "partition %s", name);
     }
     memcpy(ret_id, response->partitions->partitions[0]->partition.data, PARTITION_ID_SIZE);
     return EXIT_DONE;

@@ -171,3 +171,24 @@ int cli_ask_node_state(struct cli *cli, Quadhsm__Response **ret_answer)
     return cli_ask(cli, CLI_OP(node_status, &empty), CLI_RESULT(NODE), "asking the node",
                    ret_answer);
 }
+
+QH_RESULT cli_try_newer(struct cli *cli, struct cli_request request,
+                        Quadhsm__Response__ResultCase result, Quadhsm__Response **ret_answer)
+{
+    enum qh_err err = cli_try(cli, request, result, ret_answer);
+    MEMORY_SCOPED struct quadhsm_endpoint *nodes = NULL;
+    size_t count = 0;
+
+    if (err != QH_EUNSUPPORTED || cli->at_socket ||
+        quadhsm_endpoints(cli->handle, false, &nodes, &count) != 0) {
+        return err;
+    }
+    for (size_t i = 0; i < count && err == QH_EUNSUPPORTED; i++) {
+        enum qh_err other;
+
+        request.node = nodes[i].node;
+        other = cli_try(cli, request, result, ret_answer);
+        err = other == QH_ECONN || other == QH_ETIMEOUT ? err : other;
+    }
+    return err;
+}

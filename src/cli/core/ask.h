@@ -45,7 +45,11 @@ int cli_ask(struct cli *cli, struct cli_request request, Quadhsm__Response__Resu
  * Errors: those of client_call(), QH_EMALFORMED. */
 QH_RESULT cli_try(struct cli *cli, struct cli_request request, Quadhsm__Response__ResultCase result,
                   Quadhsm__Response **ret_answer);
-/* The last step of both, for a caller that has sent the request itself. Takes over @answer.
+/* Like cli_try(). During an upgrade the nearest node may be of an older version, which does not
+ * know the request. Then the others are asked. */
+QH_RESULT cli_try_newer(struct cli *cli, struct cli_request request,
+                        Quadhsm__Response__ResultCase result, Quadhsm__Response **ret_answer);
+/* The last step of these, for a caller that has sent the request itself. Takes over @answer.
  * Errors: QH_EMALFORMED. */
 QH_RESULT cli_take_answer(Quadhsm__Response *answer, Quadhsm__Response__ResultCase result,
                           Quadhsm__Response **ret_answer);

@@ -36,6 +36,13 @@ const struct option_spec cli_co_options[] = {
     OPT_CONFIG,
     OPT_END,
 };
+const struct option_spec cli_po_options[] = {
+    OPT_PARTITION,
+    OPT_TEXT("pin-file", "FILE", "the PIN of the partition's po (-: standard input)"),
+    CLI_USER_OPTIONS,
+    OPT_CONFIG,
+    OPT_END,
+};
 
 int cli_report(struct cli *cli, enum qh_err err, const char *detail, const char *what)
 {

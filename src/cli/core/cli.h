@@ -54,6 +54,7 @@ extern const struct command gateway_commands[];
 extern const struct command issuer_commands[];
 extern const struct command rights_commands[];
 extern const struct command key_commands[];
+extern const struct command trash_commands[];
 extern const struct command migrate_commands[];
 extern const struct command audit_commands[];
 extern const struct command backup_commands[];
@@ -95,8 +96,9 @@ extern const struct command logout_commands[];
 /* --config FILE, for all commands that talk to the cluster; and the same with --password-file. */
 extern const struct option_spec cli_client_options[];
 extern const struct option_spec cli_so_options[];
-/* --partition, --pin-file and --config, for commands that log in as co. */
+/* --partition, --pin-file and --config, for commands that log in as co, or as po. */
 extern const struct option_spec cli_co_options[];
+extern const struct option_spec cli_po_options[];
 
 /* Functions that return an int return an exit status. If it is not EXIT_DONE, they have reported
  * what is wrong. */

@@ -31,30 +31,23 @@
 /* clang-format off */
 static const char *const status_commands[] = {
     "deploy", "dev", "doctor", "logout", "random", "status", "support", "backup contents",
-    "backup create", "backup restore", "backup verify", "client check", "cluster backup",
-    "cluster check", "cluster nodes", "cluster status", "cluster transfer", "node list",
-    "node unlock", "backup drill", NULL};
+    "backup create", "backup restore", "backup verify", "client check", "cluster check",
+    "cluster status", "cluster transfer", "node list", "node unlock", "backup drill", NULL};
 static const char *const use_commands[] = {
     "bench", "login", "key decrypt", "key encrypt", "key request", "key sign", "key verify", NULL};
 static const char *const read_commands[] = {
     "audit", "approval list", "approval show", "backup show", "client list", "credential list",
-    "issuer list", "key deleted", "key export", "key list", "key public", "key show",
-    "key trusted", "key uri", "key versions",
-    "partition deleted", "partition list", "partition show", "user list",
+    "issuer list", "key export", "key list", "key public", "key show", "key trusted", "key uri",
+    "key versions", "partition list", "partition show", "trash list", "trash list-partitions",
+    "user list",
     "cluster removed", "gateway revoked", "rights explain", "rights list", "rights who", NULL};
 /* clang-format on */
 /* These commands only show a setting, unless they get more than the options of a login. */
-static const char *const show_or_set[] = {"approval policy",
-                                          "cluster exposure",
-                                          "cluster stolen",
-                                          "cluster limits",
-                                          "cluster prefer",
-                                          "cluster repair",
-                                          "cluster unlock-policy",
-                                          "partition policy",
-                                          "partition rules",
-                                          "cluster format",
-                                          NULL};
+static const char *const show_or_set[] = {
+    "approval policy",       "cluster exposure", "cluster stolen",
+    "cluster limits",        "cluster prefer",   "cluster repair",
+    "cluster unlock-policy", "partition policy", "partition rules",
+    "cluster format",        "trash keep",       NULL};
 static const char *const login_options[] = {
     "config", "json", "password-file", "pin-file", "role", "user", "user-key", "user-module", NULL};
 

@@ -10,11 +10,11 @@
 static const struct {
     const char *group, *name;
 } destructive[] = {
-    {"client", "revoke"},     {"credential", "remove"}, {"issuer", "remove"},
-    {"key", "destroy"},       {"key", "purge"},         {"key", "state"},
-    {"node", "remove"},       {"node", "replace"},      {"partition", "delete"},
-    {"partition", "init"},    {"partition", "purge"},   {"user", "remove"},
-    {"zeroize", "cluster"},   {"zeroize", "key"},       {"zeroize", "node"},
+    {"client", "revoke"},     {"credential", "remove"},     {"issuer", "remove"},
+    {"key", "destroy"},       {"trash", "purge"},           {"key", "state"},
+    {"node", "remove"},       {"node", "replace"},          {"partition", "delete"},
+    {"partition", "reset"},   {"trash", "purge-partition"}, {"user", "remove"},
+    {"zeroize", "cluster"},   {"zeroize", "key"},           {"zeroize", "node"},
     {"zeroize", "partition"},
 };
 

@@ -23,9 +23,10 @@ static const struct {
 } things[THING_COUNT] = {
     [THING_NODE] = {"nodes", "node", "removed", "`quadhsm deploy replace` with its name"},
     [THING_OFFICER] = {"officers", "officer", "removed", "`quadhsm user add`"},
-    [THING_PARTITION] = {"partitions", "partition", "deleted",
-                         "`quadhsm partition undelete` or `quadhsm backup restore-partition` for "
-                         "its keys, or `quadhsm partition create` for an empty one"},
+    [THING_PARTITION] =
+        {"partitions", "partition", "deleted",
+         "`quadhsm trash restore-partition` or `quadhsm backup restore-partition` for "
+         "its keys, or `quadhsm partition create` for an empty one"},
     [THING_CLIENT] = {"clients", "client", "revoked", "`quadhsm client enroll`"},
     [THING_GATEWAY] = {"gateways", "gateway", "revoked", "`quadhsm deploy replace` with its name"},
     [THING_GRANT] = {"grants", "grant", "taken away", "`quadhsm client grant`"},

@@ -222,7 +222,7 @@ static void say_destroyed(const struct destroying *destroying, uint32_t period_s
     if (destroying->key.found.set.kind == KEYREF_NAME) {
         output_say(&cli->output, "%s is destroyed, with all its versions", destroying->name);
     }
-    trash_say_deleted(cli, period_s, "quadhsm key undelete");
+    trash_say_deleted(cli, period_s, "quadhsm trash restore");
     unreached_ask(cli, partitions, &unreached);
     unreached_say(cli, &unreached);
     say_certificates(destroying);

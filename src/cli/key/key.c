@@ -13,7 +13,6 @@
 #include "cli/object/find.h"
 #include "cli/object/listing.h"
 #include "cli/object/template.h"
-#include "cli/object/trash.h"
 #include "cli/term/progress.h"
 #include "cli/use/use.h"
 #include "cli/use/usekey.h"
@@ -362,17 +361,6 @@ static const struct option_spec trust_options[] = {
     OPT_END,
 };
 
-static const struct option_spec po_options[] = {
-    OPT_PARTITION,
-    OPT_TEXT("pin-file", "FILE", "the PIN of the partition's po (-: standard input)"),
-    CLI_USER_OPTIONS,
-    OPT_CONFIG,
-    OPT_END,
-};
-#define ALL_OPTION OPT_FLAG("all", "all keys that can be restored")
-static const struct option_spec undelete_options[] = {ALL_OPTION, OPT_END};
-static const struct option_spec purge_options[] = {ALL_OPTION, OPT_YES, OPT_END};
-
 const struct command key_commands[] = {
     {"key", "list", "", 0, 0, "List a partition's keys.",
      "The list is sorted by label, and has one row for a key pair and one for a name with all\n"
@@ -448,7 +436,7 @@ const struct command key_commands[] = {
      "quadhsm key request site --subject /CN=www.example.com --san www.example.com",
      use_request_options, common_options, use_run_request},
     {"key", "destroy", "LABEL|ID", 1, 1, "Destroy a key, both halves of it.",
-     "`quadhsm key undelete` restores the key within the period of `quadhsm backup keep`.\n"
+     "`quadhsm trash restore` restores the key within the period of `quadhsm trash keep`.\n"
      "Otherwise only a backup can restore it. Asks first, unless --yes is given.\n\n"
      "The command refuses a name that means several keys. The key's certificate stays, and\n"
      "the command says how to remove it. The name of a key with versions means all of them,\n"
@@ -550,38 +538,22 @@ const struct command key_commands[] = {
      "the private half can read each export, and so can the users of a partition that has this\n"
      "half. Ask the holder for the key's SHA-256 first, and compare it with\n\n"
      "  openssl pkey -pubin -in FILE -outform DER | sha256sum",
-     "quadhsm key trust escrow.pub --partition payments --label escrow", trust_options, po_options,
-     keytrust_run_trust},
+     "quadhsm key trust escrow.pub --partition payments --label escrow", trust_options,
+     cli_po_options, keytrust_run_trust},
     {"key", "trusted", "", 0, 0, "List the public keys under which fixed keys can be exported.",
-     "Asks for the PIN of po.", "quadhsm key trusted --partition payments", NULL, po_options,
+     "Asks for the PIN of po.", "quadhsm key trusted --partition payments", NULL, cli_po_options,
      keytrust_run_list},
     {"key", "distrust", "FILE|LABEL|ID", 1, 1, "Undo `quadhsm key trust`.",
      "Clears CKA_TRUSTED of each stored object with this public key, and destroys those that\n"
      "cannot be modified. Asks for the PIN of po. It changes neither destroyed keys nor backups,\n"
      "so look at `quadhsm key trusted` after a restore.",
-     "quadhsm key distrust escrow --partition payments", NULL, po_options, keytrust_run_distrust},
+     "quadhsm key distrust escrow --partition payments", NULL, cli_po_options,
+     keytrust_run_distrust},
     {"key", "wrapping-key", "", 0, 0, "Make or find a key pair for importing wrapped keys.",
      "The private half stays in the cluster and can only unwrap.\n\n"
      "Without --bits a new pair has the first size of 3072, 4096, 6144 and 8192 bits that\n"
      "the partition's rules allow.",
      "quadhsm key wrapping-key --partition payments --out wrap.pem", keywrapped_options,
      cli_co_options, keywrapped_run},
-    {"key", "deleted", "", 0, 0, "List a partition's destroyed keys that can be restored.",
-     "`quadhsm backup keep` sets how long they are kept. Asks for the PIN of po.",
-     "quadhsm key deleted --partition payments", NULL, po_options, trash_run_keys},
-    {"key", "undelete", "LABEL|ID", 0, 1, "Restore a destroyed key, both halves of it.",
-     "With --all, restores every destroyed key of the partition, for example after C_InitToken.\n"
-     "Asks for the PIN of po.\n"
-     "The certificates that have the key's id are also restored. A name means all its destroyed\n"
-     "versions, and NAME:vN all parts of one. If several keys or names fit, the command lists\n"
-     "their ids. It says which keys are usable again, and which have got another name.",
-     "quadhsm key undelete signing --partition payments", undelete_options, po_options,
-     trash_run_key_undelete},
-    {"key", "purge", "LABEL|ID", 0, 1, "Permanently remove a destroyed key now.",
-     "With --all, removes every destroyed key of the partition. Asks for the PIN of po, and for\n"
-     "confirmation unless --yes is given. A name means all its destroyed versions, and NAME:vN\n"
-     "all parts of one. If several keys or names fit, the command lists their ids.",
-     "quadhsm key purge signing --partition payments", purge_options, po_options,
-     trash_run_key_purge},
     {.run = NULL},
 };

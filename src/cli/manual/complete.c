@@ -197,7 +197,7 @@ static void complete_command(const struct command *command, int count, const cha
 static void print_groups(FILE *file)
 {
     for (const struct group *at = NULL; (at = groups_next(at)) != NULL;) {
-        print_candidate("", at->name, at->text != NULL ? at->text : at->commands->summary, file);
+        print_candidate("", at->name, at->text, file);
     }
 }
 

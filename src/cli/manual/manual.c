@@ -366,11 +366,8 @@ void manual_print_command(const struct command *command, FILE *file)
 
 static void print_group(const struct group *group, FILE *file)
 {
-    (void)fprintf(file, ".Ss %s", group->name);
-    if (group->text != NULL) {
-        (void)fputc(':', file);
-        print_arguments(group->text, file);
-    }
+    (void)fprintf(file, ".Ss %s:", group->name);
+    print_arguments(group->text, file);
     (void)fputs("\n.Bl -tag -width 2n\n", file);
     for (const struct command *at = NULL; (at = groups_next_command(group, at)) != NULL;) {
         manual_print_command(at, file);

@@ -139,7 +139,7 @@ const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_
         }
     }
     (void)text_append(ret_detail, KEYREF_DETAIL_ROOM,
-                      "\nand more, which `quadhsm key list` and `quadhsm key deleted` show");
+                      "\nand more, which `quadhsm key list` and `quadhsm trash list` show");
     return ret_detail;
 }
 

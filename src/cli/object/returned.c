@@ -179,7 +179,7 @@ static void say_headless(const struct returned *returned, const struct output *o
         output_say(
             output,
             "%s lacks its newest version %lld, so it does not encrypt or sign: bring that "
-            "back with `quadhsm key undelete` or from a newer backup, or run `quadhsm key rotate`",
+            "back with `quadhsm trash restore` or from a newer backup, or run `quadhsm key rotate`",
             json_object_iter_key(at), json_integer_value(json_object_iter_value(at)));
     }
 }

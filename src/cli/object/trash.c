@@ -25,6 +25,13 @@
 
 /* ---- the period ---- */
 
+QH_RESULT trash_ask_settings(struct cli *cli, Quadhsm__Response **ret_response)
+{
+    Quadhsm__KeptList list = {0};
+
+    return cli_try_newer(cli, CLI_OP(kept_list, &list), CLI_RESULT(KEPT), ret_response);
+}
+
 uint32_t trash_period(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
@@ -149,13 +156,13 @@ static int send_batch(struct trash_asking *asking, struct group *group, size_t f
     if (err == QH_EAPPROVAL && restore.n_items == BATCH_MAX && !group->is_listed &&
         !options_flag(&asking->cli->options, "all")) {
         cli_notice(asking->cli, "this approval covers the whole trash of the partition: to avoid "
-                                "that, give single objects from `quadhsm key deleted`");
+                                "that, give single objects from `quadhsm trash list`");
     }
     /* An older node advises to purge one item, but the argument may stand for more. */
     if (err == QH_EEXIST && error_has_reason(DETAIL_REASON_OBJECT_PRESENT)) {
         return output_fail(&asking->cli->output, err,
                            "the partition has one of these objects already: undelete the others by "
-                           "their objects from `quadhsm key deleted`",
+                           "their objects from `quadhsm trash list`",
                            "restoring it");
     }
     status = err == QH_OK ? keep(asking, answer)
@@ -285,7 +292,7 @@ int trash_run_partitions(struct cli *cli)
     SCOPED(trash_close_asking) struct trash_asking asking = {.cli = cli};
 
     return trash_list(&asking, columns, partition_json,
-                      "none: `quadhsm backup keep` says how long deleted ones are kept");
+                      "none: `quadhsm trash keep` says how long deleted ones are kept");
 }
 
 static const char *explain_not_deleted(struct cli *cli, const char *name)
@@ -297,7 +304,7 @@ static const char *explain_not_deleted(struct cli *cli, const char *name)
                    answer->partitions->n_partitions == 1
                ? "a partition of this name exists, so it may be restored already, or on its way: "
                  "see `quadhsm partition list`"
-               : "\n`quadhsm partition deleted` names those that can be restored";
+               : "\n`quadhsm trash list-partitions` names those that can be restored";
 }
 
 /* Log in, and find the deleted partition whose name or id is the argument. */
@@ -319,12 +326,11 @@ static int choose_partition(struct trash_asking *asking, Quadhsm__KeptInfo **ret
         }
     }
     if (status == EXIT_DONE && count != 1) {
-        status = output_fail(
-            &asking->cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
-            count == 0
-                ? explain_not_deleted(asking->cli, name)
-                : "several partitions have this name: give an id from `quadhsm partition deleted`",
-            "deleted partition %s", name);
+        status = output_fail(&asking->cli->output, count == 0 ? QH_ENOTFOUND : QH_EINVAL,
+                             count == 0 ? explain_not_deleted(asking->cli, name)
+                                        : "several partitions have this name: give an id from "
+                                          "`quadhsm trash list-partitions`",
+                             "deleted partition %s", name);
     }
     *ret_info = chosen;
     return status;
@@ -391,7 +397,7 @@ static int say_undeleted(struct cli *cli, const char *name, const Quadhsm__KeptI
     if (count == TRASH_NO_PARTITION) {
         return output_fail(&cli->output, QH_ECONFLICT,
                            "it was deleted or renamed before its keys were back: see `quadhsm "
-                           "partition deleted` and `quadhsm partition list`",
+                           "trash list-partitions` and `quadhsm partition list`",
                            "restoring partition %s", name);
     }
     (void)output_result(&cli->output,

@@ -9,13 +9,9 @@
 #include "cli/object/keyref.h"
 #include "cli/object/listing.h"
 
-/* `quadhsm partition deleted`, `undelete` and `purge`, and the same commands for keys. */
-int trash_run_partitions(struct cli *cli);
-int trash_run_undelete(struct cli *cli);
-int trash_run_purge(struct cli *cli);
-int trash_run_keys(struct cli *cli);
-int trash_run_key_undelete(struct cli *cli);
-int trash_run_key_purge(struct cli *cli);
+/* Ask for the period of the trash and the recovery key, which are in (*ret_response)->kept.
+ * Errors: those of cli_try(). Owns: wire_message_free(). */
+QH_RESULT trash_ask_settings(struct cli *cli, Quadhsm__Response **ret_response);
 
 /* How long the cluster keeps something that is deleted now, in seconds. 0: not at all, or
  * unknown. */
@@ -43,7 +39,7 @@ uint64_t trash_wait(struct cli *cli, const char *name, uint64_t wanted,
                     char ret_text[LISTING_COUNT_ROOM]);
 
 /* Give the following calls a millisecond more for each object of the partition @name, up to the
- * longest time limit. A node answers `partition init` only after it has destroyed all of them. */
+ * longest time limit. A node answers `partition reset` only after it has destroyed all of them. */
 #define TRASH_WIPE_OBJECTS_MIN 1000u /* Fewer objects fit into the usual limit. */
 #define TRASH_WIPE_MS_MAX 600000u
 void trash_allow_wipe(struct cli *cli, const char *name);

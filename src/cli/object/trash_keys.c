@@ -94,7 +94,7 @@ int trash_run_keys(struct cli *cli)
 
     if (status == EXIT_DONE) {
         status = trash_list(&asking, columns, key_json,
-                            "none: `quadhsm backup keep` says how long destroyed ones are kept");
+                            "none: `quadhsm trash keep` says how long destroyed ones are kept");
     }
     return status;
 }
@@ -162,7 +162,7 @@ static int describe_all(struct trash_asking *asking, const char *name, struct ke
     if (status == EXIT_DONE && name != NULL && is_untold_name(asking, name)) {
         return output_fail(&asking->cli->output, QH_EVERSION,
                            "the node does not tell which keys belong to this name: upgrade it, or "
-                           "give an object from `quadhsm key deleted`",
+                           "give an object from `quadhsm trash list`",
                            "destroyed key %s", name);
     }
     for (size_t i = 0; status == EXIT_DONE && err == QH_OK && i < asking->count; i++) {
@@ -208,7 +208,7 @@ static int choose_named(struct cli *cli, const char *name, bool discard, struct 
         return output_fail(
             &cli->output, QH_ENOTFOUND,
             keyref_explain_folder(
-                set, name, "\n`quadhsm key deleted` names those that can be restored", detail),
+                set, name, "\n`quadhsm trash list` names those that can be restored", detail),
             "destroyed key %s", name);
     }
     if (discard && keyref_explain_label(set, detail) != NULL) {

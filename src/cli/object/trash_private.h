@@ -5,6 +5,14 @@
 
 #include "cli/core/cli.h"
 
+/* The commands of trash_commands.c. */
+int trash_run_keys(struct cli *cli);
+int trash_run_key_undelete(struct cli *cli);
+int trash_run_key_purge(struct cli *cli);
+int trash_run_partitions(struct cli *cli);
+int trash_run_undelete(struct cli *cli);
+int trash_run_purge(struct cli *cli);
+
 /* A query for the destroyed keys in the partition of @token or, without @token, for the deleted
  * partitions. */
 struct trash_asking {

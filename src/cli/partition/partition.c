@@ -266,7 +266,7 @@ static int run_create(struct cli *cli)
     }
     (void)output_result(&cli->output, json_pack("{s:o}", "created", cli_json_text(create.name)),
                         "partition %s is made", create.name);
-    say_next(cli, create.claimable ? "partition init" : "role init --partition", create.name,
+    say_next(cli, create.claimable ? "partition reset" : "role init --partition", create.name,
              create.claimable ? ", or C_InitToken" : " --role po");
     return partition_rules_check_applied(cli, answer->partitions->partitions[0],
                                          create.max_staleness_s, create.legacy);
@@ -385,7 +385,7 @@ static int run_delete(struct cli *cli)
     }
     (void)output_result(&cli->output, json_pack("{s:o}", "deleted", cli_json_text(name)),
                         "partition %s is deleted", name);
-    (void)snprintf(command, sizeof command, "quadhsm partition undelete %s", name);
+    (void)snprintf(command, sizeof command, "quadhsm trash restore-partition %s", name);
     trash_say_deleted(cli, period_s, command);
     return EXIT_DONE;
 }
@@ -407,9 +407,6 @@ static const struct option_spec init_options[] = {
 };
 static const struct option_spec delete_options[] = {OPT_FLAG("force", "though it has keys"),
                                                     OPT_YES, OPT_END};
-static const struct option_spec undelete_options[] = {
-    OPT_TEXT("name", "NEW", "a new name, if another partition has taken the old one"), OPT_END};
-static const struct option_spec purge_options[] = {OPT_YES, OPT_END};
 
 #define POLICY_TEXT                                                                                \
     "With --export wrapped, an extractable key can leave only wrapped by another key. With\n"      \
@@ -439,7 +436,7 @@ const struct command partition_policy_command = {
 const struct command partition_commands[] = {
     {"partition", "create", "NAME", 1, 1, "Make a partition.",
      "A partition has keys and roles of its own. NAME has 1 to 32 characters.\n\n"
-     "A claimable partition is claimed with `quadhsm partition init` or C_InitToken.\n"
+     "A claimable partition is claimed with `quadhsm partition reset` or C_InitToken.\n"
      "`quadhsm partition rules` explains the other options.",
      "quadhsm partition create payments", create_options, cli_so_options, run_create},
     {"partition", "list", "", 0, 0, "List the partitions.",
@@ -449,28 +446,18 @@ const struct command partition_commands[] = {
     {"partition", "show", "NAME", 1, 1, "Show a partition and the state of its roles.", NULL,
      "quadhsm partition show payments", NULL, cli_client_options, run_show},
     {"partition", "delete", "NAME", 1, 1, "Delete a partition and all its keys.",
-     "A partition that has keys is deleted only with --force. `quadhsm partition undelete`\n"
-     "restores it within the period of `quadhsm backup keep`. Otherwise only a backup can\n"
+     "A partition that has keys is deleted only with --force. `quadhsm trash restore-partition`\n"
+     "restores it within the period of `quadhsm trash keep`. Otherwise only a backup can\n"
      "restore it.\n"
      "If there is no such period, the command says where copies remain.",
      "quadhsm partition delete payments", delete_options, cli_so_options, run_delete},
-    {"partition", "init", "NAME", 1, 1, "Destroy a partition's contents and initialize it again.",
+    {"partition", "reset", "NAME", 1, 1, "Destroy all keys of a partition, and start it afresh.",
      "Works like C_InitToken, with the PIN of po or as a user of that role. Destroys all objects,\n"
      "and removes the PINs and users of co and cu. In a partition that was made with --claimable,\n"
      "the first call sets the PIN of po. Asks for the partition's name as a confirmation, unless\n"
      "--yes is given.\n"
      "A claimable partition gets its PIN only while it has no PIN, user or object.",
-     "quadhsm partition init payments", init_options, cli_client_options, run_init},
-    {"partition", "deleted", "", 0, 0, "List the deleted partitions that can be restored.",
-     "`quadhsm backup keep` sets how long they are kept.", "quadhsm partition deleted", NULL,
-     cli_client_options, trash_run_partitions},
-    {"partition", "undelete", "NAME|ID", 1, 1, "Restore a deleted partition.",
-     "Restores the partition with its keys, PINs and clients, within the period of\n"
-     "`quadhsm backup keep`. Returns when its keys can be used.",
-     "quadhsm partition undelete payments", undelete_options, cli_so_options, trash_run_undelete},
-    {"partition", "purge", "NAME|ID", 1, 1, "Permanently remove a deleted partition now.",
-     "Asks first, unless --yes is given.", "quadhsm partition purge payments", purge_options,
-     cli_so_options, trash_run_purge},
+     "quadhsm partition reset payments", init_options, cli_client_options, run_init},
     {"partition", "rules", "NAME", 1, 1, "Show or change what a partition allows.",
      "Without options, shows the rules. Each option changes only its own rule. The security\n"
      "officer and po can tighten a rule, but only the security officer can loosen one. Keys that\n"

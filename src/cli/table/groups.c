@@ -1,6 +1,7 @@
 /* Looks commands up in the table of groups. See groups.h. */
 #include "cli/table/groups.h"
 
+#include <ctype.h>
 #include <string.h>
 
 #include "base/assert.h"
@@ -20,6 +21,17 @@ const struct command groups_version_commands[] = {
     {.run = NULL},
 };
 
+/* clang-format off */
+const char *const groups_key_outline[] = {
+    "Make and find keys", "generate", "list", "show",
+    "Use a key", "sign", "verify", "encrypt", "decrypt", "public", "request", "uri",
+    "Rotate a key, and change its settings", "rotate", "versions", "name", "set", "tag",
+    "Stop a key (`quadhsm trash` brings a destroyed one back)",
+        "disable", "enable", "state", "restrict", "destroy",
+    "Move keys in and out", "import", "export", "wrapping-key", "trust", "trusted", "distrust",
+    NULL};
+/* clang-format on */
+
 const struct group *groups_next(const struct group *previous)
 {
     const struct group *next = previous != NULL ? previous + 1 : groups_table;
@@ -27,17 +39,43 @@ const struct group *groups_next(const struct group *previous)
     return next->name != NULL ? next : NULL;
 }
 
+static bool is_heading(const char *entry)
+{
+    return isupper((unsigned char)entry[0]);
+}
+
+/* Return the entry of @command in the group's outline, or the NULL at its end. */
+static const char *const *find_entry(const struct group *group, const struct command *command)
+{
+    const char *const *entry = group->outline;
+
+    while (*entry != NULL && strcmp(*entry, command->name) != 0) {
+        entry++;
+    }
+    return entry;
+}
+
 const struct command *groups_next_command(const struct group *group, const struct command *previous)
 {
-    const struct command *next = NULL;
+    const char *const *entry;
 
-    for (const struct command *at = group->commands; at->run != NULL; at++) {
-        if ((previous == NULL || strcmp(previous->name, at->name) < 0) &&
-            (next == NULL || strcmp(at->name, next->name) < 0)) {
-            next = at;
-        }
+    if (group->outline == NULL) {
+        const struct command *next = previous != NULL ? previous + 1 : group->commands;
+
+        return next->run != NULL ? next : NULL;
     }
-    return next;
+    entry = previous != NULL ? find_entry(group, previous) + 1 : group->outline;
+    while (*entry != NULL && is_heading(*entry)) {
+        entry++;
+    }
+    return *entry != NULL ? groups_find_command(group, *entry) : NULL;
+}
+
+const char *groups_heading(const struct group *group, const struct command *command)
+{
+    const char *const *entry = group->outline != NULL ? find_entry(group, command) : NULL;
+
+    return entry != NULL && entry > group->outline && is_heading(entry[-1]) ? entry[-1] : NULL;
 }
 
 const struct group *groups_find(const char *name)
@@ -70,16 +108,21 @@ const struct old_command *groups_find_old(const struct group *group, const char 
     return NULL;
 }
 
-struct command groups_old_as_command(const struct old_command *old)
+const struct command *groups_old_runs(const struct old_command *old)
 {
     const struct group *group = groups_find(old->new_group);
     const struct command *runs;
-    struct command command;
 
     QH_ASSERT(group != NULL);
     runs = old->own != NULL ? old->own : groups_find_command(group, old->new_name);
     QH_ASSERT(runs != NULL);
-    command = *runs;
+    return runs;
+}
+
+struct command groups_old_as_command(const struct old_command *old)
+{
+    struct command command = *groups_old_runs(old);
+
     command.group = old->group;
     command.name = old->name;
     return command;

@@ -47,45 +47,80 @@ static const struct command completion_commands[] = {
     {.run = NULL},
 };
 
-/* The overview has two columns for the commands without a second word, so their text has at most 28
- * characters. The text of another group has at most 67. */
+/* clang-format off */
+static const char *const client_outline[] = {
+    "Let machines connect", "enroll", "request", "list", "check", "renew",
+    "Change or end their access", "grant", "deny", "revoke",
+    NULL};
+/* Only `quadhsm deploy` itself runs relay. */
+static const char *const deploy_outline[] = {
+    "Set up and maintain", "plan", "apply", "status", "upgrade", "restart",
+    "After a loss or a theft", "replace", "recover", "restore", "reseal",
+    NULL};
+static const char *const node_outline[] = {
+    "Start this machine's node", "init", "join", "unlock", "status", "show-admin",
+    "Maintain it", "rekey", "check", "clear-crashes",
+    "Change the members", "list", "drain", "undrain", "promote", "demote", "replace", "remove",
+    NULL};
+static const char *const cluster_outline[] = {
+    "Watch the cluster", "status", "check", "monitor",
+    "Add and restart nodes", "token", "prepare", "roll", "unlock-policy", "unlock-shares",
+    "Place the leader and the votes", "transfer", "prefer", "repair",
+    "Limits and formats", "limits", "format",
+    "After a loss or a theft", "recover", "freeze", "exposure", "stolen", "removed",
+    NULL};
+static const char *const backup_outline[] = {
+    "Make backups, beginning with the secret", "secret", "create", "copy", "record", "handed-out",
+        "show",
+    "Test a backup", "verify", "contents", "drill",
+    "Restore", "restore-key", "restore-partition", "restore", "reseal",
+    NULL};
+/* clang-format on */
+
 const struct group groups_table[] = {
-    {"approval", "actions that several officers must approve", approval_commands},
-    {"audit", "who changed what, and who used which key", audit_commands},
-    {"backup", "backups, and restoring a cluster, a partition or a key", backup_commands},
-    {"bench", "measure the cluster's speed", bench_commands},
-    {"client", "who may use the cluster", client_commands},
-    {"cluster", "the cluster as a whole", cluster_commands},
-    {"completion", "print a shell's completion", completion_commands},
-    {"credential", "bearer tokens and certificates for programs", credential_commands},
-    {"deploy", "clusters described in a file, over ssh", deploy_commands},
-    {"dev", "run a throw-away cluster", dev_commands},
-    {"doctor", "check fitness for production", doctor_commands},
-    {"gateway", "set up a gateway, and connect programs to it", gateway_commands},
-    {"issuer", "issuers of JWTs, and the refresh of their keys", issuer_commands},
-    {"key", "make keys, and sign, verify, encrypt and decrypt with them", key_commands},
-    {"login", "log in for the next minutes", login_commands},
-    {"logout", "remove the kept logins", logout_commands},
-    {"migrate", "copy keys from another token into a partition", migrate_commands},
-    {"node", "this machine's node, and the cluster's membership", node_commands},
-    {"partition", "separate key stores within the cluster", partition_commands},
-    {"random", "get random bytes", random_commands},
-    {"rights", "what each user may do with single keys", rights_commands},
-    {"role", "the PIN of each partition role", role_commands},
-    {"status", "show the cluster's health", status_commands},
-    {"support", "write a support bundle", support_commands},
-    {"user", "people, each with a password or key of their own", user_commands},
-    {"version", "print the version", groups_version_commands},
-    {"zeroize", "destroy keys permanently", zeroize_commands},
+    {"Try it", "dev", "run a throw-away cluster", dev_commands, NULL},
+    {NULL, "status", "show the cluster's health", status_commands, NULL},
+    {NULL, "doctor", "check it for production", doctor_commands, NULL},
+    {NULL, "bench", "measure its speed", bench_commands, NULL},
+    {"Keys", "key", "make, use and rotate keys", key_commands, groups_key_outline},
+    {NULL, "trash", "undo a deletion", trash_commands, NULL},
+    {NULL, "migrate", "copy keys from another HSM", migrate_commands, NULL},
+    {NULL, "zeroize", "destroy keys permanently", zeroize_commands, NULL},
+    {NULL, "random", "get random bytes", random_commands, NULL},
+    {"Access", "partition", "separate key stores", partition_commands, NULL},
+    {NULL, "role", "the PINs of a partition", role_commands, NULL},
+    {NULL, "user", "named people and programs", user_commands, NULL},
+    {NULL, "rights", "limit a user to some keys", rights_commands, NULL},
+    {NULL, "client", "machines that may connect", client_commands, client_outline},
+    {NULL, "login", "log in for some minutes", login_commands, NULL},
+    {NULL, "logout", "remove the kept logins", logout_commands, NULL},
+    {"Programs", "gateway", "serve Transit, KMIP, KMS", gateway_commands, NULL},
+    {NULL, "credential", "tokens and certificates", credential_commands, NULL},
+    {NULL, "issuer", "issuers of JWTs", issuer_commands, NULL},
+    {"Cluster", "deploy", "set hosts up from a file", deploy_commands, deploy_outline},
+    {NULL, "node", "join, drain, remove nodes", node_commands, node_outline},
+    {NULL, "cluster", "leader, limits, recovery", cluster_commands, cluster_outline},
+    {NULL, "backup", "back up, drill, restore", backup_commands, backup_outline},
+    {"Oversight and help", "approval", "M-of-N approvals", approval_commands, NULL},
+    {NULL, "audit", "who did what, and when", audit_commands, NULL},
+    {NULL, "support", "write a support bundle", support_commands, NULL},
+    {NULL, "completion", "print a shell's completion", completion_commands, NULL},
+    {NULL, "version", "print the version", groups_version_commands, NULL},
     {.name = NULL},
 };
 
 const struct old_command groups_old_commands[] = {
+    GROUPS_OLD_KEY_COMMANDS,
+    {"backup", "keep", "trash", "keep", NULL},
     {"backup", "key", "backup", "secret", NULL},
     {"cluster", "backup", "backup", "create", NULL},
     {"cluster", "nodes", "node", "list", NULL},
     {"cluster", "restore", "backup", "restore", NULL},
+    {"partition", "deleted", "trash", "list-partitions", NULL},
+    {"partition", "init", "partition", "reset", NULL},
     {"partition", "policy", "partition", "rules", &partition_policy_command},
+    {"partition", "purge", "trash", "purge-partition", NULL},
+    {"partition", "undelete", "trash", "restore-partition", NULL},
     {.group = NULL},
 };
 

@@ -8,14 +8,15 @@
 #include "cli/use/use.h"
 
 const struct group groups_table[] = {
-    {"client", "who may use the cluster", client_commands + 1},
-    {"key", "make keys, and sign, verify, encrypt and decrypt with them", key_commands},
-    {"random", "get random bytes", random_commands},
-    {"version", "print the version", groups_version_commands},
+    {"Keys", "key", "make, use and rotate keys", key_commands, groups_key_outline},
+    {NULL, "trash", "undo a deletion", trash_commands, NULL},
+    {NULL, "random", "get random bytes", random_commands, NULL},
+    {"Access and help", "client", "machines that may connect", client_commands + 1, NULL},
+    {NULL, "version", "print the version", groups_version_commands, NULL},
     {.name = NULL},
 };
 
-const struct old_command groups_old_commands[] = {{.group = NULL}};
+const struct old_command groups_old_commands[] = {GROUPS_OLD_KEY_COMMANDS, {.group = NULL}};
 
 const struct groups_monitor groups_monitor = {NULL, NULL};
 
@@ -34,7 +35,7 @@ static bool is_lacking(const char *text)
         return !similar_is_among(first, strlen(first), "help and as has");
     }
     return count == 2 && group->commands->name[0] != '\0' &&
-           groups_find_command(group, second) == NULL;
+           groups_find_command(group, second) == NULL && groups_find_old(group, second) == NULL;
 }
 
 /* The nodes and the shared messages give advice for Linux. */

@@ -28,8 +28,11 @@ const struct guess_phrase guess_phrases[] = {
     {"snapshot", "status inspect", "backup", "verify"},
     {"key", "csr req certificate cert", "key", "request"},
     {"backup snapshot", "list ls keys", "backup", "contents"},
-    {"key", "restore", "key", "undelete"},
-    {"partition", "restore", "partition", "undelete"},
+    {"key", "restore", "trash", "restore"},
+    {"partition", "restore", "trash", "restore-partition"},
+    {"undelete undo deleted", NULL, "trash", ""},
+    {"trash", "undelete undo recover", "trash", "restore"},
+    {"trash", "empty", "trash", "purge"},
     {"role", "password", "role", "passwd"},
     {"user", "password", "user", "passwd"},
     {"approval", "approve grant", "approval", "sign"},
@@ -100,9 +103,7 @@ static const struct group *guess_group(const char *word, bool loosely)
         }
     }
     for (const struct group *at = groups_next(NULL); at != NULL; at = groups_next(at)) {
-        if (at->text != NULL) {
-            (void)similar_offer(&similar, at->name);
-        }
+        (void)similar_offer(&similar, at->name);
     }
     return similar.best != NULL && (loosely || similar.distance == 0) ? groups_find(similar.best)
                                                                       : NULL;

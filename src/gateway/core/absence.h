@@ -10,7 +10,7 @@
 /* What to tell a caller whose partition is missing. */
 #define ABSENCE_OF_PARTITION                                                               \
     "the user's partition was deleted, or this gateway may no longer use it; see quadhsm " \
-    "partition deleted and quadhsm client list"
+    "trash list-partitions and quadhsm client list"
 
 static inline bool absence_is_of_partition(enum detail_reason reason)
 {

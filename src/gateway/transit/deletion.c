@@ -61,7 +61,7 @@ bool deletion_check(struct call *call)
     return call_check(call, conditional_keep_period(call->gateway->handle, &keep_s)) &&
            (keep_s > 0 || call_fail(call, 400,
                                     "deletion is not allowed while the cluster keeps no deleted "
-                                    "keys; set a time with `quadhsm backup keep`"));
+                                    "keys; set a time with `quadhsm trash keep`"));
 }
 
 /* The order is that of `quadhsm key destroy`: marked keys, then older versions, and the key of a

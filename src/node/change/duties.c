@@ -21,7 +21,8 @@ static const char no_other_secret[] =
     "a partition has the rule so-reset, which a new recovery secret would get around: " PO_LIFTS
     "--recovery FILE, the present secret";
 static const char no_other_secret_yet[] =
-    "a partition in `quadhsm partition deleted` has the rule so-reset, which a new recovery secret "
+    "a partition in `quadhsm trash list-partitions` has the rule so-reset, which a new recovery "
+    "secret "
     "would get around: purge it, undelete it so that its po can lift the rule, or repeat this with "
     "--recovery FILE, the present secret";
 static const char no_old_pins[] =

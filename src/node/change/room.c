@@ -14,7 +14,7 @@
 #include "wire/detail.h"
 
 #define FIXED_VALUE_SIZE 8u /* a flag, a number or a date */
-#define REMEDY "destroy keys and then empty the trash with `quadhsm key purge`, or zeroize them"
+#define REMEDY "destroy keys and then empty the trash with `quadhsm trash purge`, or zeroize them"
 
 enum need {
     GROWS,   /* the need of every operation without a row */

@@ -361,7 +361,7 @@ static void answer(const struct control *control, const struct waiting *waiting,
     if (request->message->partition.len > 0) {
         zeroize_report_add(report,
                            "copies inside: keys that were copied from it or imported again; "
-                           "check `quadhsm key list` and `quadhsm key deleted`");
+                           "check `quadhsm key list` and `quadhsm trash list`");
         if (!view_allows(control->node->view, FEATURE_FIXED_KEYS)) {
             zeroize_report_add(report, "session copies: nodes of an older version still use them; "
                                        "upgrade all nodes, or restart the applications");

@@ -192,7 +192,7 @@ static const char twin_found[] =
 static const char overlap_found[] =
     "another user, of this or another partition, has a credential with the same authority and "
     "common name, and a certificate stands for one user: take another common name, or have that "
-    "credential removed; each partition in quadhsm partition deleted counts until it is purged";
+    "credential removed; each partition in quadhsm trash list-partitions counts until it is purged";
 static const char overlap_open[] =
     "another user, of this or another partition, has a credential with the same common name, and "
     "only the issuers of both can rule out an overlap: give a file with all issuers up to the "

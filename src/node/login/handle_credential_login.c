@@ -460,8 +460,9 @@ static const char *explain(struct request *request, struct search *search)
     }
     name_owner(request, meant);
     if (directory_partition(search->directory, meant.user->partition) == NULL) {
-        return detail_mark(DETAIL_REASON_CREDENTIAL_ENDED,
-                           "the credential's partition is deleted: see quadhsm partition deleted");
+        return detail_mark(
+            DETAIL_REASON_CREDENTIAL_ENDED,
+            "the credential's partition is deleted: see quadhsm trash list-partitions");
     }
     if (search->fits == NULL) {
         return detail_mark(

@@ -197,7 +197,7 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     if (key == NULL) {
         *ret_detail = head == NULL ? object_context_no_name(name)
                                    : "all versions of this name were destroyed: restore one with "
-                                     "quadhsm key undelete, or destroy the name and make it again";
+                                     "quadhsm trash restore, or destroy the name and make it again";
         return QH_ENOTFOUND;
     }
     public =

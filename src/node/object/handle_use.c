@@ -247,7 +247,7 @@ static QH_RESULT find_key(const struct request *request, const struct object_con
                           (struct named_place){head->object, version, KEY_NAME_KEY});
     if (key == NULL) {
         *ret_detail = explain_text("%s has no version %" PRIu64 ": quadhsm key versions lists its "
-                                   "versions, and quadhsm key deleted the destroyed ones",
+                                   "versions, and quadhsm trash list the destroyed ones",
                                    name, version);
         return QH_ENOTFOUND;
     }

@@ -85,8 +85,9 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
         return QH_EEXIST;
     }
     if (trash_has_partition(restoring->store, key->base + 2)) {
-        *restoring->ret_detail = "the partition was deleted and is kept: run quadhsm partition "
-                                 "undelete, or remove it with quadhsm partition purge";
+        *restoring->ret_detail =
+            "the partition was deleted and is kept: run quadhsm trash restore-partition, or remove "
+            "it with quadhsm trash purge-partition";
         return QH_EEXIST;
     }
     if (partition->rules != NULL && partition->rules->unique_labels &&

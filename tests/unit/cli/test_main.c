@@ -153,15 +153,38 @@ START_TEST(overview_fits_one_screen_and_names_each_group)
     ck_assert_uint_le(lines, 24);
     for (const struct group *at = groups_next(NULL); at != NULL; at = groups_next(at)) {
         (void)snprintf(word, sizeof(word), "  %s ", at->name);
-        ck_assert_msg(at->text == NULL || strstr(out_text, word) != NULL, "%s", at->name);
+        ck_assert_msg(strstr(out_text, word) != NULL, "%s", at->name);
+        ck_assert_uint_le(strlen(at->text), GROUPS_TEXT_LENGTH_MAX);
     }
+    ck_assert_ptr_nonnull(strstr(out_text, "[options]\nTry it\n  dev "));
+    ck_assert_ptr_nonnull(strstr(out_text, "\nKeys\n  key "));
+    ck_assert_int_eq(RUN("key", "--help"), 0);
+    ck_assert_ptr_nonnull(strstr(out_text, "\nMake and find keys\n  quadhsm key generate "));
+    ck_assert_ptr_nonnull(strstr(out_text, "\nUse a key\n  quadhsm key sign "));
     ck_assert_int_eq(RUN("help", "node"), 0);
-    ck_assert(strstr(out_text, "node check") < strstr(out_text, "node init"));
+    ck_assert(strstr(out_text, "node init") < strstr(out_text, "node check"));
     ck_assert_int_eq(RUN("help", "node", "list"), 0);
     ck_assert_ptr_nonnull(strstr(out_text, "usage: quadhsm node list "));
     ck_assert_int_eq(RUN("status", "-h"), 0);
     ck_assert_int_eq(RUN("version", "--json"), 0);
     ck_assert_ptr_nonnull(strstr(out_text, "\"version\": \"0."));
+}
+END_TEST
+
+START_TEST(outlines_list_each_command_once_except_the_relay)
+{
+    for (const struct group *group = NULL; (group = groups_next(group)) != NULL;) {
+        for (const struct command *row = group->commands; row->run != NULL; row++) {
+            unsigned count = 0;
+
+            for (const struct command *at = NULL;
+                 count < 2 && (at = groups_next_command(group, at)) != NULL;) {
+                count += at == row;
+            }
+            ck_assert_msg(count == (strcmp(row->name, "relay") != 0),
+                          "correct %s in the outline of %s", row->name, row->group);
+        }
+    }
 }
 END_TEST
 
@@ -221,6 +244,8 @@ START_TEST(unknown_command_gets_a_suggestion)
         {"client", "add", "client enroll"},
         {"user", "delete", "user remove"},
         {"cluster", "bakup", "backup create"},
+        {"key", "restore", "trash restore"},
+        {"undelete", "site", "trash"},
         {"drain", "beta", "node drain"},
         {"-V", "", "version"},
         {"frobnicate", "", NULL},
@@ -244,9 +269,9 @@ START_TEST(unknown_command_gets_a_suggestion)
                       "%s %s", at->group, at->name);
     }
     ck_assert_int_eq(RUN("ls"), 2);
-    says("`quadhsm key list`, `quadhsm node list`, `quadhsm partition list`, `quadhsm rights list` "
-         "or `quadhsm user "
-         "list`?");
+    says("Did you mean `quadhsm key list`, `quadhsm trash list`, `quadhsm partition list`, ");
+    ck_assert_int_eq(RUN("init"), 2);
+    says("Did you mean `quadhsm role init` or `quadhsm node init`?");
     ck_assert_int_eq(RUN("key", "delete", "site"), 2);
     says("Did you mean `quadhsm key destroy`?");
     ck_assert_int_eq(RUN("key", "rename", "site"), 2);
@@ -315,6 +340,7 @@ TEST_MAIN()
     tcase_add_test(tcase, wrong_use_ends_with_2_and_says_what_there_is);
     tcase_add_test(tcase, every_command_has_help_with_an_example_and_the_exit_status);
     tcase_add_test(tcase, overview_fits_one_screen_and_names_each_group);
+    tcase_add_test(tcase, outlines_list_each_command_once_except_the_relay);
     tcase_add_test(tcase, old_command_has_its_help_and_is_in_no_list);
     tcase_add_test(tcase, help_that_cannot_be_written_fails);
     tcase_add_test(tcase, unknown_command_gets_a_suggestion);

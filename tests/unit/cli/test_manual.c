@@ -143,7 +143,7 @@ START_TEST(completion_offers_every_command_and_option_and_no_old_form)
     for (const struct group *group = NULL; (group = groups_next(group)) != NULL;) {
         COMPLETE("");
         ck_assert(offers("", group->name));
-        for (const struct command *at = group->commands; at->run != NULL; at++) {
+        for (const struct command *at = NULL; (at = groups_next_command(group, at)) != NULL;) {
             offers_options_of(at);
         }
     }

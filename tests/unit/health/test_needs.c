@@ -256,7 +256,7 @@ START_TEST(pods_get_cures_without_systemd_and_deploy_files)
     ck_assert_ptr_nonnull(strstr(result.cure.advice, "to `nodes`"));
     ck_assert_ptr_nonnull(strstr(result.cure.commands[1], "kubectl exec"));
     ck_assert_int_eq(judge("deleted_keys"), NEED_LACKING);
-    ck_assert_str_eq(result.cure.commands[0], "quadhsm backup keep 7d");
+    ck_assert_str_eq(result.cure.commands[0], "quadhsm trash keep 7d");
     ck_assert_int_eq(judge("recent_backup"), NEED_LACKING);
     ck_assert_ptr_nonnull(strstr(result.cure.advice, "backup.to"));
     facts.cluster.concerns.texts[FACTS_COPY_FAILED][0] = 'x';
