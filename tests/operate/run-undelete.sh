@@ -58,6 +58,11 @@ check "but under another name" officer trash restore-partition web --name old
 partition=old
 check "with its keys" key show many-1
 
+run key generate named
+check_refused "a name is given only once" 1 "name" key generate named
+check "the key with the name is a P-256 pair" prints '^name +named, version 1' key show named
+run key destroy named --yes
+run as_po trash purge named --yes
 run key generate --type ec:P-256 --label pair
 check "a key pair is destroyed" prints "trash restore" key destroy pair --yes
 check_refused "it is gone" 1 "not found" key show pair

@@ -115,7 +115,7 @@ static int run_list(struct cli *cli)
     }
     if (status == EXIT_DONE && listing.count == 0 && !cli->output.json) {
         output_say(&cli->output, "%s",
-                   filters.count > 0 ? "none" : "none yet: `quadhsm key generate` makes one");
+                   filters.count > 0 ? "none" : "none yet: `quadhsm key generate NAME` makes one");
     } else if (status == EXIT_DONE) {
         listing_print(&listing, &cli->output);
     }
@@ -215,7 +215,8 @@ static int warn_of_twin(struct cli *cli, struct quadhsm_token *token, const stru
         cli_notice(cli,
                    "key %s has this label already, and this command makes another one "
                    "unless the partition has the rule unique-labels; if an "
-                   "interrupted run made the first, destroy one of them by its id",
+                   "interrupted run made the first, destroy one of them by its id. `quadhsm key "
+                   "generate NAME` makes a key whose name is unique",
                    info.id[0] != '\0' && info.folder[0] == '\0' ? info.id : info.handle);
     }
     return status;
@@ -234,7 +235,7 @@ static int add_hand_out(struct cli *cli, struct keyplan *plan, uint8_t tags[QUAD
     }
     if (options_text(&cli->options, "name") != NULL) {
         return output_misuse(&cli->output,
-                             "a key that is handed out has no versions: give --label, not --name");
+                             "a key that is handed out has no versions: give --label, and no name");
     }
     attrlist_add_flag(&plan->first, CKA_QUADHSM_HAND_OUT, true);
     if (quadhsm_tags(&name, 1, tags, &attribute) != QUADHSM_OK) {
@@ -257,13 +258,33 @@ static int add_derive(struct cli *cli, struct keyplan *plan)
     return keyderive_check(cli, key_type);
 }
 
+static int complete_generate(struct cli *cli)
+{
+    const char *name = options_argument(&cli->options, 0);
+
+    if (name != NULL && cli_given(cli, "name")) {
+        return output_misuse(&cli->output, "give NAME or --name, not both");
+    }
+    if (name == NULL && !cli_given(cli, "name") && !cli_given(cli, "label")) {
+        return output_misuse(&cli->output, "NAME is missing: write for example `quadhsm key "
+                                           "generate site`, or give only --label");
+    }
+    if (name != NULL) {
+        options_supply(&cli->options, "name", name);
+    }
+    if (!cli_given(cli, "type")) {
+        options_supply(&cli->options, "type", "ec:P-256");
+    }
+    return keynames_choose_label(cli);
+}
+
 static int run_generate(struct cli *cli)
 {
     TOKEN_SCOPED struct quadhsm_token *token = NULL;
     struct keyplan plan;
     uint8_t tags[QUADHSM_TAGS_SIZE_MAX];
     const char *problem = NULL;
-    int status = keynames_choose_label(cli);
+    int status = complete_generate(cli);
 
     if (status == EXIT_DONE) {
         status = keybounds_check(cli);
@@ -318,14 +339,9 @@ static const struct option_spec common_options[] = {
     OPT_CONFIG,       OPT_END,
 };
 static const struct option_spec generate_options[] = {
-    OPT_REQUIRED(
-        "type", "TYPE",
-        "rsa:2048 (to 8192), ec:P-256 (P-384, P-521, P-224, secp256k1, brainpoolP256r1 ...),\n"
-        "                              ed25519, ed448, x25519, x448, aes:256, hmac:256; with\n"
-        "                              OpenSSL 3.5 on all nodes ml-dsa-65 (44, 87), ml-kem-768\n"
-        "                              (512, 1024), slh-dsa-sha2-128s (shake, 192, 256, f)"),
+    OPT_TEXT("type", "TYPE", "such as ec, rsa, ed25519, aes or hmac (default: ec:P-256)"),
     OPT_TEXT("label", "L", "the label by which applications find the key (default: the name)"),
-    OPT_TEXT("name", "NAME", "a unique name, under which the key gets versions"),
+    OPT_TEXT("name", "NAME", "the same as the argument"),
     KEYNAMES_OPT_EVERY,
     KEYNAMES_OPT_HMAC,
     OPT_TEXT("id", "HEX",
@@ -374,16 +390,27 @@ const struct command key_commands[] = {
      "quadhsm key list --partition payments", list_options, common_options, run_list},
     {"key", "show", "LABEL|ID", 1, 1, "Show a key.", NULL,
      "quadhsm key show signing --partition payments", show_options, common_options, run_show},
-    {"key", "generate", "", 0, 0, "Make a key.",
+    {"key", "generate", "NAME", 0, 1, "Make a key.",
+     "NAME is unique in the partition, and the key gets versions under it when it is rotated.\n"
+     "With only --label the key has no name, and several keys can have one label.\n"
      "The private half stays in the cluster; without --extractable it cannot even leave wrapped."
      "\n\n"
+     "These are the types. The first one of a line is also meant by ec, rsa, aes or hmac.\n\n"
+     "  to sign             ec:P-256, P-384, P-521, P-224, secp256k1, brainpoolP256r1\n"
+     "                      ed25519, ed448\n"
+     "                      hmac:256 (128 to 4096)\n"
+     "                      ml-dsa-65 (44, 87), slh-dsa-sha2-128s (shake, 192, 256, f)\n"
+     "  to sign or encrypt  rsa:3072 (2048 to 8192)\n"
+     "  to encrypt          aes:256 (128, 192)\n"
+     "  to agree on a key   x25519, x448, ml-kem-768 (512, 1024)\n\n"
+     "Other usual spellings also work, such as rsa-2048, ecdsa-p256 and aes256-gcm96.\n\n"
      "A key with --purpose is fixed: it is never copied, and leaves only under a key of\n"
      "`quadhsm key trust`. With sign it only signs and verifies. With encrypt it only encrypts\n"
      "and decrypts, by AES-GCM with the node's IV, AES key wrap or RSA-OAEP. Most PKCS#11\n"
      "programs that encrypt need general.\n\n"
      "The Brainpool curves are P256, P320, P384 and P512, each as r1 and t1.\n"
      "`quadhsm status` names the data nodes that lack OpenSSL 3.5 for post-quantum keys.",
-     "quadhsm key generate --partition payments --type ec:P-256 --label signing", generate_options,
+     "quadhsm key generate signing --type ec:P-256 --partition payments", generate_options,
      common_options, run_generate},
     {"key", "public", "LABEL|ID", 1, 1, "Print the public key as PEM.", NULL,
      "quadhsm key public signing --out signing.pem", use_public_options, common_options,

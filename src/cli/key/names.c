@@ -226,7 +226,7 @@ static int list_names(struct cli *cli, struct quadhsm_token *token)
         warn_if_overdue(cli, heads.list[i]);
     }
     if (heads.count == 0 && !cli->output.json) {
-        output_say(&cli->output, "none yet: `quadhsm key generate --name` makes one");
+        output_say(&cli->output, "none yet: `quadhsm key generate NAME` makes one");
     } else {
         output_rows(&cli->output, head_columns, CLI_JSON_LIST(heads.list, heads.count, head_json));
     }

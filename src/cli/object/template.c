@@ -1,6 +1,7 @@
 /* Builds the templates for generating keys. See template.h. */
 #include "cli/object/template.h"
 
+#include <ctype.h>
 #include <sodium.h>
 #include <string.h>
 #include <strings.h>
@@ -8,11 +9,11 @@
 #include "base/cryptoki.h"
 #include "base/number.h"
 #include "base/paste.h"
-#include "cli/term/similar.h"
 #include "client/api/parameter_set.h"
 #include "crypto/key/curve.h"
 
 #define RANDOM_ID_SIZE 8u
+#define SEPARATORS ":-_"
 #define TYPES                                                                              \
     "rsa:2048, ec:P-256 (or P-384, P-521, P-224, secp256k1, brainpoolP256r1, P320r1, "     \
     "P384r1, P512r1), ed25519, ed448, x25519, x448, aes:256, hmac:256, ml-dsa-65 (or 44, " \
@@ -20,7 +21,7 @@
 
 struct curve_type {
     const char *name;
-    const char *other_names; /* of OpenSSL and SEC 2, with blanks between them */
+    const char *other_names; /* of OpenSSL, SEC 2 and OpenSSH, with blanks between them */
     CK_KEY_TYPE key_type;
     struct bytes oid; /* DER */
 };
@@ -30,9 +31,10 @@ struct curve_type {
     }
 #define BRAINPOOL(last) OID("\x06\x09\x2b\x24\x03\x03\x02\x08\x01\x01" last)
 static const struct curve_type curves[] = {
-    {"P-256", "prime256v1 secp256r1", CKK_EC, OID("\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07")},
-    {"P-384", "secp384r1", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x22")},
-    {"P-521", "secp521r1", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x23")},
+    {"P-256", "prime256v1 secp256r1 nistp256", CKK_EC,
+     OID("\x06\x08\x2a\x86\x48\xce\x3d\x03\x01\x07")},
+    {"P-384", "secp384r1 nistp384", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x22")},
+    {"P-521", "secp521r1 nistp521", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x23")},
     {"P-224", "secp224r1", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x21")},
     {"secp256k1", "", CKK_EC, OID("\x06\x05\x2b\x81\x04\x00\x0a")},
     {"brainpoolP256r1", "", CKK_EC, BRAINPOOL("\x07")},
@@ -155,28 +157,53 @@ static QH_RESULT plan_rsa(const char *size, struct keyplan *plan, const char **r
     return QH_OK;
 }
 
-/* Curves of type CKK_EC need the prefix "ec:". The other curves need only their name. */
-static QH_RESULT plan_curve(const char *name, bool ec, struct keyplan *plan,
-                            const char **ret_problem)
+/* Is @typed one of @names, which have blanks between them? Case and separators do not count. */
+static bool is_spelled(const char *typed, const char *names)
+{
+    while (*names != '\0') {
+        const char *end = names + strcspn(names, " "), *at = typed;
+
+        for (; names < end; names++) {
+            at += strspn(at, SEPARATORS);
+            if (tolower((unsigned char)*at) == tolower((unsigned char)*names)) {
+                at++;
+            } else if (*names != '-') {
+                break;
+            }
+        }
+        if (names == end && *at == '\0') {
+            return true;
+        }
+        names = end + strspn(end, " ");
+    }
+    return false;
+}
+
+static bool plan_curve(const char *name, struct keyplan *plan)
 {
     for (size_t i = 0; i < CURVES; i++) {
         CK_KEY_TYPE key_type = curves[i].key_type;
-        bool fits = strcasecmp(curves[i].name, name) == 0 ||
-                    similar_is_among(name, strlen(name), curves[i].other_names);
 
-        if (fits && (ec || key_type != CKK_EC)) {
+        if (is_spelled(name, curves[i].name) || is_spelled(name, curves[i].other_names)) {
             attrlist_add_bytes(&plan->first, CKA_EC_PARAMS, curves[i].oid);
             plan_pair(key_type == CKK_EC           ? CKM_EC_KEY_PAIR_GEN
                       : key_type == CKK_EC_EDWARDS ? CKM_EC_EDWARDS_KEY_PAIR_GEN
                                                    : CKM_EC_MONTGOMERY_KEY_PAIR_GEN,
                       key_type, plan);
-            return QH_OK;
+            return true;
         }
     }
-    *ret_problem = ec ? "this curve is not known: write ec:P-256, ec:P-384, ec:P-521, ec:P-224, "
-                        "ec:secp256k1, ec:brainpoolP256r1 (or P320r1, P384r1, P512r1), ed25519, "
-                        "ed448, x25519 or x448"
-                      : "this type of key is not known: write " TYPES;
+    return false;
+}
+
+static QH_RESULT plan_ec(const char *curve, struct keyplan *plan, const char **ret_problem)
+{
+    if (plan_curve(curve, plan)) {
+        return QH_OK;
+    }
+    *ret_problem = "this curve is not known: write ec:P-256, ec:P-384, ec:P-521, ec:P-224, "
+                   "ec:secp256k1, ec:brainpoolP256r1 (or P320r1, P384r1, P512r1), ed25519, "
+                   "ed448, x25519 or x448";
     return QH_EINVAL;
 }
 
@@ -209,6 +236,19 @@ static QH_RESULT plan_hmac(const char *size, struct keyplan *plan, const char **
     return QH_OK;
 }
 
+/* A type is a family and its size or curve, with or without a separator. The first row that fits
+ * counts. The last part of a row is for the family's name alone. */
+static const struct family {
+    const char *name;
+    enum qh_err (*plan)(const char *size, struct keyplan *plan, const char **ret_problem);
+    const char *usual;
+} families[] = {
+    {"aes128-gcm96", plan_aes, "128"}, {"aes256-gcm96", plan_aes, "256"},
+    {"aes", plan_aes, "256"},          {"hmac", plan_hmac, "256"},
+    {"rsa", plan_rsa, "3072"},         {"ecdsa", plan_ec, "P-256"},
+    {"ecc", plan_ec, "P-256"},         {"ec", plan_ec, "P-256"},
+};
+
 static QH_RESULT plan_type(const char *type, struct keyplan *plan, const char **ret_problem)
 {
     const struct pq_set *set = parameter_set_named(type);
@@ -221,19 +261,22 @@ static QH_RESULT plan_type(const char *type, struct keyplan *plan, const char **
                   (CK_KEY_TYPE)set->type, plan);
         return QH_OK;
     }
-    if (strncmp(type, "rsa:", 4) == 0) {
-        return plan_rsa(type + 4, plan, ret_problem);
+    for (size_t i = 0; i < sizeof families / sizeof families[0]; i++) {
+        const struct family *family = &families[i];
+
+        if (strncasecmp(type, family->name, strlen(family->name)) == 0) {
+            const char *rest = type + strlen(family->name);
+
+            return family->plan(*rest == '\0' ? family->usual
+                                              : rest + (strchr(SEPARATORS, *rest) != NULL),
+                                plan, ret_problem);
+        }
     }
-    if (strncmp(type, "ec:", 3) == 0) {
-        return plan_curve(type + 3, true, plan, ret_problem);
+    if (plan_curve(type, plan)) {
+        return QH_OK;
     }
-    if (strncmp(type, "aes:", 4) == 0) {
-        return plan_aes(type + 4, plan, ret_problem);
-    }
-    if (strncmp(type, "hmac:", 5) == 0) {
-        return plan_hmac(type + 5, plan, ret_problem);
-    }
-    return plan_curve(type, false, plan, ret_problem);
+    *ret_problem = "this type of key is not known: write " TYPES;
+    return QH_EINVAL;
 }
 
 struct keyplan_id keyplan_random_id(void)

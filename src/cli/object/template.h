@@ -26,9 +26,10 @@ struct keyplan {
     struct keyplan_id id;    /* empty: the cluster sets the id */
 };
 
-/* @type is rsa:2048, ec:P-256, ed25519, x25519, aes:256, hmac:256, ml-dsa-65 ... If @id_hex is
- * NULL, a secret key gets a random id. A pair gets one that the cluster computes from the key.
- * Errors: QH_EINVAL; *ret_problem says what to write. The plan points to @label. */
+/* @type is rsa:2048, ec:P-256, ed25519, x25519, aes:256, hmac:256, ml-dsa-65 ..., in any usual
+ * spelling. If @id_hex is NULL, a secret key gets a random id. A pair gets one that the cluster
+ * computes from the key. Errors: QH_EINVAL; *ret_problem says what to write. The plan points to
+ * @label. */
 QH_RESULT keyplan_generate(const char *type, const char *label, const char *id_hex,
                            bool extractable, struct keyplan *ret_plan, const char **ret_problem);
 

@@ -105,9 +105,13 @@ START_TEST(wrong_use_ends_with_2_and_says_what_there_is)
     says("NAME is missing");
     ck_assert_int_eq(RUN("cluster", "status", "--wtch"), 2);
     says("there is no option --wtch");
-    ck_assert_int_eq(RUN("key", "generate", "--partition", "p", "--label", "l", "--type", "rsa"),
+    ck_assert_int_eq(RUN("key", "generate", "--partition", "p", "--label", "l", "--type", "dsa"),
                      2);
     says("write rsa:2048, ec:P-256");
+    ck_assert_int_eq(RUN("key", "generate"), 2);
+    says("NAME is missing");
+    ck_assert_int_eq(RUN("key", "generate", "site", "--name", "other"), 2);
+    says("not both");
     ck_assert_int_eq(RUN("role", "init", "--partition", "p", "--role", "admin"), 2);
     says("\"admin\" is not a role here");
     ck_assert_int_eq(RUN("role", "passwd", "--partition", "p"), 2);

@@ -142,6 +142,44 @@ START_TEST(secret_keys_have_a_length_in_bytes)
 }
 END_TEST
 
+START_TEST(usual_spellings_mean_the_same_key)
+{
+    static const char *const rows[][2] = {
+        {"rsa", "rsa:3072"},
+        {"rsa-2048", "rsa:2048"},
+        {"RSA_4096", "rsa:4096"},
+        {"rsa2048", "rsa:2048"},
+        {"ec", "ec:P-256"},
+        {"ecdsa", "ec:P-256"},
+        {"ecdsa-p384", "ec:P-384"},
+        {"P-521", "ec:P-521"},
+        {"p256", "ec:P-256"},
+        {"EC:prime256v1", "ec:P-256"},
+        {"ECC_NIST_P384", "ec:P-384"},
+        {"secp256k1", "ec:secp256k1"},
+        {"aes", "aes:256"},
+        {"AES-128", "aes:128"},
+        {"aes128-gcm96", "aes:128"},
+        {"aes256-gcm96", "aes:256"},
+        {"hmac", "hmac:256"},
+    };
+    static struct keyplan wanted;
+    const char *problem = NULL;
+
+    for (size_t i = 0; i < sizeof rows / sizeof rows[0]; i++) {
+        ck_assert_int_eq(keyplan_generate(rows[i][0], "l", "01", false, &plan, &problem), QH_OK);
+        ck_assert_int_eq(keyplan_generate(rows[i][1], "l", "01", false, &wanted, &problem), QH_OK);
+        ck_assert_uint_eq(plan.mechanism.type, wanted.mechanism.type);
+        ck_assert_uint_eq(plan.first.count, wanted.first.count);
+        for (size_t k = 0; k < plan.first.count; k++) {
+            ck_assert_uint_eq(plan.first.list[k].size, wanted.first.list[k].size);
+            ck_assert_mem_eq(plan.first.list[k].value, wanted.first.list[k].value,
+                             plan.first.list[k].size);
+        }
+    }
+}
+END_TEST
+
 START_TEST(types_out_of_range_are_refused_with_what_to_write)
 {
     plans("rsa:2048");
@@ -152,9 +190,8 @@ START_TEST(types_out_of_range_are_refused_with_what_to_write)
     refuses("rsa:", NULL, "2048 to 8192");
     refuses("rsa:2048x", NULL, "2048 to 8192");
     refuses("rsa:99999999999999999999", NULL, "2048 to 8192");
-    refuses("rsa", NULL, "write rsa:2048");
     refuses("dsa:1024", NULL, "write rsa:2048");
-    refuses("P-256", NULL, "write rsa:2048");
+    refuses("P-2560", NULL, "write rsa:2048");
     refuses("ec:P-255", NULL, "write ec:P-256");
     refuses("aes:512", NULL, "write aes:256");
     plans("hmac:128");
@@ -204,6 +241,7 @@ TEST_MAIN()
     tcase_add_test(tcase, curves_have_their_mechanism);
     tcase_add_test(tcase, post_quantum_keys_have_their_parameter_set);
     tcase_add_test(tcase, secret_keys_have_a_length_in_bytes);
+    tcase_add_test(tcase, usual_spellings_mean_the_same_key);
     tcase_add_test(tcase, types_out_of_range_are_refused_with_what_to_write);
     tcase_add_test(tcase, id_has_at_most_64_bytes);
     tcase_add_test(tcase, curves_are_named_whichever_way_they_were_written);
