@@ -147,10 +147,8 @@ if process_runs alpha; then
 fi
 check_refused "a key that is not there is not found" 1 'private key was not found' \
     engine dgst -sha256 -sign "$private=nothing" "$work/data"
-check "a P-256 key brings no warning" prints_no libp11 new_key quiet ec:P-256
-check "a new Ed25519 key brings a warning" prints 'libp11.*rsa_and_ec_only' new_key ed ed25519
+check "a new Ed25519 key brings no warning" prints_no libp11 new_key ed ed25519
 run openssl genpkey -algorithm X25519 -out "$work/x25519.pem"
-check "an imported X25519 key brings a warning" prints 'libp11.*rsa_and_ec_only' \
-    key import "$work/x25519.pem" --label x25519
+run key import "$work/x25519.pem" --label x25519
 check "with rsa_and_ec_only the engine signs beside them" signs_beside_other_types
 finish

@@ -440,7 +440,6 @@ void importer_report(struct importer *importer, int status)
     const struct output *output = &importer->cli->output;
     JSON_SCOPED json_t *lists = json_pack("{s:[], s:[]}", "imported", "present");
     SCOPED(table_close) struct table table;
-    bool stops_libp11 = false;
 
     if (status != EXIT_DONE) {
         take_back(importer);
@@ -459,14 +458,10 @@ void importer_report(struct importer *importer, int status)
         table_cell(&table, made ? STYLE_GOOD : STYLE_DIM, made ? "imported" : "was there already");
         (void)json_array_append_new(json_object_get(lists, made ? "imported" : "present"),
                                     keyinfo_json(&info));
-        stops_libp11 = stops_libp11 || (made && keyinfo_object_stops_libp11(importer->objects[i]));
     }
     if (!output->json) {
         table_print(&table, output, 0, table.count > 0);
     } else if (status == EXIT_DONE) {
         output_json(output, json_incref(lists));
-    }
-    if (stops_libp11) {
-        keyinfo_warn_libp11(output);
     }
 }

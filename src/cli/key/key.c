@@ -184,9 +184,6 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
     } else if (listing_add(&listing, objects, count) == QH_OK) {
         listing_print(&listing, &cli->output);
     }
-    if (keyinfo_object_stops_libp11(objects[0])) {
-        keyinfo_warn_libp11(&cli->output);
-    }
     quadhsm_object_free(objects[0]);
     quadhsm_object_free(objects[1]);
     return EXIT_DONE;

@@ -22,7 +22,6 @@ struct tally {
     unsigned counts[ROWS][FATES];
     unsigned verified[ROWS];
     unsigned stayed, failed;
-    bool stops_libp11; /* a copied key does */
 };
 
 static enum row row_of(CK_OBJECT_CLASS object_class)
@@ -83,10 +82,6 @@ static void count_items(struct tally *tally)
         tally->counts[row][item->fate]++;
         tally->verified[row] += item->verified_by != NULL ? 1 : 0;
         tally->failed += item->fate == MIGRATE_FAILED ? 1 : 0;
-        if (item->fate == MIGRATE_COPIED &&
-            keyinfo_stops_libp11(item->object_class, item->key_type)) {
-            tally->stops_libp11 = true;
-        }
         /* An object that came over has a reason if one of its attributes did not. */
         tally->stayed += item->why[0] != '\0' && !item->describes_token ? 1 : 0;
     }
@@ -238,9 +233,6 @@ int migrate_report(const struct migration *migration, const struct migrate_item 
     } else {
         print_lists(migration, &tally);
         print_counts(migration, &tally);
-    }
-    if (tally.stops_libp11) {
-        keyinfo_warn_libp11(&migration->cli->output);
     }
     if (tally.failed > 0) {
         return EXIT_FAILED;

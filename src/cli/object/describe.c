@@ -450,12 +450,6 @@ void keyinfo_warn_exposed(const struct output *output, const struct quadhsm_obje
     }
 }
 
-bool keyinfo_stops_libp11(uint64_t object_class, uint64_t key_type)
-{
-    return (object_class == CKO_PRIVATE_KEY || object_class == CKO_PUBLIC_KEY) &&
-           key_type != CKK_RSA && key_type != CKK_EC;
-}
-
 const char *keyinfo_explain_extractable(const struct quadhsm_object *object, bool wanted)
 {
     if (!attrlist_class_is(object, CKO_PRIVATE_KEY) && !attrlist_class_is(object, CKO_SECRET_KEY)) {
@@ -464,22 +458,4 @@ const char *keyinfo_explain_extractable(const struct quadhsm_object *object, boo
     return quadhsm_object_flag(object, CKA_EXTRACTABLE) == wanted ? NULL
            : wanted ? "the existing key is not extractable, and stays so"
                     : "the existing key is extractable; to change that, run `quadhsm key restrict`";
-}
-
-bool keyinfo_object_stops_libp11(const struct quadhsm_object *object)
-{
-    uint64_t object_class, key_type;
-
-    return quadhsm_object_number(object, CKA_CLASS, &object_class) &&
-           quadhsm_object_number(object, CKA_KEY_TYPE, &key_type) &&
-           keyinfo_stops_libp11(object_class, key_type);
-}
-
-void keyinfo_warn_libp11(const struct output *output)
-{
-    output_aside(
-        output, "quadhsm: ",
-        "OpenSSL's engine libp11 0.4.12 (Debian 12) finds no key at all beside one that is "
-        "neither RSA nor EC; if nginx, Apache or another program uses this partition "
-        "through the engine, set pkcs11.rsa_and_ec_only in its client.yaml");
 }

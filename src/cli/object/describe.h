@@ -64,10 +64,4 @@ const char *keyinfo_explain_extractable(const struct quadhsm_object *object, boo
 void keyinfo_warn_exposed(const struct output *output, const struct quadhsm_object *key,
                           const char *misuse);
 
-/* Does libp11 0.4.12 find no key at all in a partition that has an object of this kind? */
-bool keyinfo_stops_libp11(uint64_t object_class, uint64_t key_type);
-bool keyinfo_object_stops_libp11(const struct quadhsm_object *object);
-/* Warn of this on standard error, except with --json. */
-void keyinfo_warn_libp11(const struct output *output);
-
 #endif
