@@ -239,7 +239,7 @@ run key generate --type aes:128 --label data --id 5157
 run key destroy 5157 --yes
 check "a name is destroyed with all its versions" key destroy data --yes
 check_refused "none is left" 1 "not found" key show data:v1
-check_refused "an undelete does not choose between a name and a label" 1 "^ *5157  a key without" as_po undelete data
+check_refused "an undelete does not choose between a name and a label" 1 "^ *5157  a key with only a label" as_po undelete data
 name=$(offered "a name with 2 versions")
 check "it is undeleted as a whole" prints "usable: data:v1 .*only to decrypt" approved as_po undelete "$name"
 check "and opens the old data" opens data first.cms

@@ -116,6 +116,7 @@ partition=twins
 for count in $(seq 65); do
     run key generate --type aes:256 --label twin
     case $count in
+    2) check_refused "twins are said to share a label" 1 "this label matches several" key encrypt twin --in "$pins/co" --out "$work/twin" ;;
     9) check_refused "a list of keys that is cut says so" 1 "and more" key encrypt twin --in "$pins/co" --out "$work/twin" ;;
     65) check_refused "too many keys name the limit" 1 "limit is 64" key encrypt twin --in "$pins/co" --out "$work/twin" ;;
     esac

@@ -620,7 +620,7 @@ const struct command approval_commands[] = {
      "The security officer withdraws the request. Withdrawing that of another named\n"
      "officer needs an approval itself, so use `quadhsm approval refuse` instead.",
      "quadhsm approval cancel 3f2a90c1", socket_options, cli_so_options, run_cancel},
-    {"approval", "ask", "LABEL|ID", 1, 1, "Ask for uses of a key that needs approvals.", ASK_TEXT,
+    {"approval", "ask", "KEY", 1, 1, "Ask for uses of a key that needs approvals.", ASK_TEXT,
      "quadhsm approval ask root --partition payments --uses 10 --within 12h", ask_options,
      cli_co_options, run_ask},
     {.run = NULL},

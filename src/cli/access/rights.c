@@ -360,9 +360,7 @@ const struct command rights_commands[] = {
     {"rights", "who", "KEY", 1, 1, "Show who has rights on a key.",
      "Begins with all that no right binds: clients without a login, shared PINs and unlimited "
      "users.\n"
-     "KEY is a name, a label, FOLDER/LABEL or an id. The partition's officer or an auditor runs "
-     "this\n"
-     "command.",
+     "The partition's officer or an auditor runs this command.",
      "quadhsm rights who orders --partition payments", who_options, cli_so_options,
      rights_show_who},
     {"rights", "explain", "USER USE KEY", 3, 3, "Show whether a user may use a key, or why not.",
@@ -372,9 +370,7 @@ const struct command rights_commands[] = {
      "is allowed if any mechanism is. The partition's officer or an auditor runs this command.\n\n"
      "USE is sign, verify, encrypt, decrypt, wrap, unwrap, derive, encapsulate, decapsulate, "
      "export,\n"
-     "hand-out, create, import or manage. For an existing name, create means a rotation.\n"
-     "KEY is as for `quadhsm rights who`. A name means its newest version, and NAME:v2 another "
-     "one.",
+     "hand-out, create, import or manage. For an existing name, create means a rotation.",
      "quadhsm rights explain shop decrypt orders --partition payments", explain_options,
      cli_so_options, rights_show_explain},
     {.run = NULL},

@@ -461,7 +461,7 @@ static int run_list(struct cli *cli)
     OPT_TEXT("new-password-file", "FILE", \
              "the user's new password (-: the next line of standard input)")
 #define KEY_OPTIONS                                                                       \
-    OPT_TEXT("key", "KEY",                                                                \
+    OPT_TEXT("key", "FILE|URI",                                                           \
              "the user's certificate or public key: a file, or pkcs11:token=T;object=O"), \
         OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token")
 #define GATEWAY_OPTION OPT_MANY("gateway", "CLIENT", "a gateway that may act for the user")

@@ -46,8 +46,9 @@ static int run_receipt(struct cli *cli)
     return with_key(cli, audit_receipt_show);
 }
 
-#define PUBLIC_KEY_OPTION \
-    OPT_REQUIRED("public-key", "KEY", "the cluster's audit key, as `quadhsm audit key` prints it")
+#define PUBLIC_KEY_OPTION                  \
+    OPT_REQUIRED("public-key", "AUDITKEY", \
+                 "the cluster's audit key, as `quadhsm audit key` prints it")
 
 static const struct option_spec receipt_options[] = {
     PUBLIC_KEY_OPTION,

@@ -14,16 +14,16 @@ struct audit_filter {
     struct audit_keys keys; /* Only if @key is set. It must learn the whole trail first. */
 };
 
-#define AUDIT_FILTER_OPTIONS                                                               \
-    OPT_TEXT("since", "TIME",                                                              \
-             "start time: 2026-01-31, \"2026-01-31 12:00\" (UTC), or an age: 2h"),         \
-        OPT_TEXT("until", "TIME", "up to then; a date means the start of that day"),       \
-        OPT_TEXT("client", "NAME", "what this client did"),                                \
-        OPT_TEXT("by-user", "NAME", "what this user did"),                                 \
-        OPT_TEXT("role", "so|auditor|monitor|po|co|cu", "what this role did"),             \
-        OPT_TEXT("partition", "P", "in this partition"),                                   \
-        OPT_TEXT("key", "LABEL|ID", "about this key, all versions of a name, or NAME:vN"), \
-        OPT_TEXT("operation", "NAME", "such as login, generate, client_revoke or sign"),   \
+#define AUDIT_FILTER_OPTIONS                                                             \
+    OPT_TEXT("since", "TIME",                                                            \
+             "start time: 2026-01-31, \"2026-01-31 12:00\" (UTC), or an age: 2h"),       \
+        OPT_TEXT("until", "TIME", "up to then; a date means the start of that day"),     \
+        OPT_TEXT("client", "NAME", "what this client did"),                              \
+        OPT_TEXT("by-user", "NAME", "what this user did"),                               \
+        OPT_TEXT("role", "so|auditor|monitor|po|co|cu", "what this role did"),           \
+        OPT_TEXT("partition", "P", "in this partition"),                                 \
+        OPT_TEXT("key", "KEY", "about this key, all versions of a name, or NAME:vN"),    \
+        OPT_TEXT("operation", "NAME", "such as login, generate, client_revoke or sign"), \
         OPT_FLAG("refused", "only refused requests, such as wrong PINs")
 extern const struct option_spec audit_filter_options[];
 

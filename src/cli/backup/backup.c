@@ -330,7 +330,7 @@ const struct command backup_commands[] = {
      "the command takes the newest backup that has the partition.",
      "quadhsm backup restore-partition monday.qhbackup payments --recovery recovery.txt",
      backup_part_partition_options, cli_so_options, backup_part_partition},
-    {"backup", "restore-key", "FILE LABEL|ID", 2, 2, "Restore a key from a backup of this cluster.",
+    {"backup", "restore-key", "FILE KEY", 2, 2, "Restore a key from a backup of this cluster.",
      "Brings back both halves and the certificates of a key that its partition no longer has.\n"
      "A name means all its versions, and NAME:vN all parts of one. The command says which keys\n"
      "are usable again, and which have got another name because their place is taken.\n"

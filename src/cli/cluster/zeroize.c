@@ -623,7 +623,7 @@ static const struct option_spec confirm_options[] = {
 };
 
 const struct command zeroize_commands[] = {
-    {"zeroize", "key", "LABEL|ID", 1, 1, "Destroy a key for ever, on all nodes.",
+    {"zeroize", "key", "KEY", 1, 1, "Destroy a key for ever, on all nodes.",
      "Unlike `quadhsm key destroy`, keeps no restorable copy, and makes all nodes remove the key\n"
      "from their logs and snapshots now. Reports what remains, and where. Also works on a\n"
      "destroyed key that could still be restored. Asks for the PIN of co.\n\n"

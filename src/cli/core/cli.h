@@ -88,7 +88,7 @@ extern const struct command logout_commands[];
 /* Options for commands that log in, to log in as a named user with a password or a key. */
 #define CLI_USER_OPTIONS                                                           \
     OPT_TEXT("user", "NAME", "log in as this user, with the user's own password"), \
-        OPT_TEXT("user-key", "KEY",                                                \
+        OPT_TEXT("user-key", "FILE|URI",                                           \
                  "the user's private key, instead of a password: a file, or\n"     \
                  "                              pkcs11:token=T;object=O"),         \
         OPT_TEXT("user-module", "FILE", "the PKCS#11 library of that key's token")

@@ -19,7 +19,7 @@ const struct option_spec keyexport_options[] = {
     OPT_FLAG("wrapped", "export the key itself, always wrapped by --wrapping-key"),
     OPT_FLAG("public", "old form of `quadhsm key public`"),
     OPT_OLD("label", NULL),
-    OPT_TEXT("wrapping-key", "FILE|LABEL",
+    OPT_TEXT("wrapping-key", "FILE|KEY",
              "an RSA public key in a PEM file, or an AES or RSA key of the partition"),
     OPT_TEXT("oaep-hash", WRAP_FORM_HASHES, "with RSA: the hash of OAEP (default: sha256)"),
     OPT_REQUIRED("out", "FILE", "a new file for the key"),

@@ -26,7 +26,7 @@ const struct option_spec keyimport_options[] = {
     OPT_TEXT("secret", "aes|generic|des3", "the file is a secret key of this type"),
     OPT_TEXT("format", "raw|hex|base64", "with --secret: how the file is encoded"),
     OPT_TEXT("wrapped", "FILE", "instead of FILE: a key that was wrapped elsewhere"),
-    OPT_TEXT("wrapping-key", "LABEL", "with --wrapped: the RSA or AES key that unwraps it"),
+    OPT_TEXT("wrapping-key", "KEY", "with --wrapped: the RSA or AES key that unwraps it"),
     OPT_TEXT("type", "TYPE",
              "with --wrapped: rsa, ec, ed25519, ed448, x25519, x448, ml-dsa, ml-kem, slh-dsa,\n"
              "                              aes, generic or des3; a secret key may have its bits: "

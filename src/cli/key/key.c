@@ -385,7 +385,7 @@ const struct command key_commands[] = {
      "Certificates add the columns ends and subject, and the fields ends_unix_s and subject.\n\n"
      "An auditor who has run `quadhsm login` gives --role auditor.",
      "quadhsm key list --partition payments", list_options, common_options, run_list},
-    {"key", "show", "LABEL|ID", 1, 1, "Show a key.", NULL,
+    {"key", "show", "KEY", 1, 1, "Show a key.", NULL,
      "quadhsm key show signing --partition payments", show_options, common_options, run_show},
     {"key", "generate", "NAME", 0, 1, "Make a key.",
      "NAME is unique in the partition, and the key gets versions under it when it is rotated.\n"
@@ -409,15 +409,15 @@ const struct command key_commands[] = {
      "`quadhsm status` names the data nodes that lack OpenSSL 3.5 for post-quantum keys.",
      "quadhsm key generate signing --type ec:P-256 --partition payments", generate_options,
      common_options, run_generate},
-    {"key", "public", "LABEL|ID", 1, 1, "Print the public key as PEM.", NULL,
+    {"key", "public", "KEY", 1, 1, "Print the public key as PEM.", NULL,
      "quadhsm key public signing --out signing.pem", use_public_options, common_options,
      use_run_public},
-    {"key", "uri", "LABEL|ID", 1, 1, "Write a key's URI as a PEM file for pkcs11-provider.",
+    {"key", "uri", "KEY", 1, 1, "Write a key's URI as a PEM file for pkcs11-provider.",
      "Programs with that provider read the file like a private key. It holds no secret. The URI\n"
      "names the key by its id and label, and stays with its version when the key is rotated.\n"
      "--out replaces only an older file of this kind.",
      "quadhsm key uri site --out /etc/ssl/site.key", use_uri_options, common_options, use_run_uri},
-    {"key", "sign", "LABEL|ID", 1, 1, "Sign a file or a pipe.",
+    {"key", "sign", "KEY", 1, 1, "Sign a file or a pipe.",
      "The key chooses the mechanism, within its CKA_ALLOWED_MECHANISMS and the partition's rules.\n"
      "The hash is sha384 for curves of 320 and 384 bits, sha512 for larger curves, and otherwise\n"
      "sha256. OpenSSL verifies signatures of RSA and EC keys, and those of other key pairs, "
@@ -429,13 +429,13 @@ const struct command key_commands[] = {
      "most 64 MiB, and ML-DSA and SLH-DSA 1 MiB.\n\n" USE_FILES_TEXT,
      "quadhsm key sign signing --in release.tar --out release.sig", use_sign_options,
      common_options, use_run_sign},
-    {"key", "verify", "LABEL|ID", 1, 1, "Verify a signature.",
+    {"key", "verify", "KEY", 1, 1, "Verify a signature.",
      "Chooses the mechanism as `quadhsm key sign` does. The exit status is 0 only if the "
      "signature\n"
      "is valid, and 1 if it is invalid.",
      "quadhsm key verify signing --in release.tar --signature release.sig", use_verify_options,
      common_options, use_run_verify},
-    {"key", "encrypt", "LABEL|ID", 1, 1, "Encrypt a file or a pipe.",
+    {"key", "encrypt", "KEY", 1, 1, "Encrypt a file or a pipe.",
      "An AES key encrypts less than 64 GiB into a CMS AuthEnvelopedData with AES-GCM. An RSA key\n"
      "encrypts a short secret with OAEP, 190 bytes with 2048 bits. With a copy of the key,\n"
      "OpenSSL decrypts them, but only files of less than 2 GiB:\n\n"
@@ -444,7 +444,7 @@ const struct command key_commands[] = {
      "      -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256\n\n" USE_FILES_TEXT,
      "quadhsm key encrypt data --in dump.sql --out dump.cms", use_encrypt_options, common_options,
      use_run_encrypt},
-    {"key", "decrypt", "LABEL|ID", 1, 1, "Decrypt a file or a pipe.",
+    {"key", "decrypt", "KEY", 1, 1, "Decrypt a file or a pipe.",
      "Reads the formats of `quadhsm key encrypt`. The command writes nothing until it has checked\n"
      "the whole message, so a long message for a pipe needs room in TMPDIR. Only its owner can\n"
      "read the file of --out. OpenSSL encrypts for an RSA key with\n\n"
@@ -452,14 +452,14 @@ const struct command key_commands[] = {
      "      -pkeyopt rsa_padding_mode:oaep -pkeyopt rsa_oaep_md:sha256\n\n" USE_FILES_TEXT,
      "quadhsm key decrypt data --in dump.cms --out dump.sql", use_decrypt_options, common_options,
      use_run_decrypt},
-    {"key", "request", "LABEL|ID", 1, 1, "Make a certificate request or a self-signed certificate.",
+    {"key", "request", "KEY", 1, 1, "Make a certificate request or a self-signed certificate.",
      "Writes PEM. The subject is in UTF-8, and may also have the form \"O = Example, CN = www\".\n"
      "TLS clients compare a host name only with --san. `quadhsm key import` stores the "
      "certificate\n"
      "beside the key.",
      "quadhsm key request site --subject /CN=www.example.com --san www.example.com",
      use_request_options, common_options, use_run_request},
-    {"key", "destroy", "LABEL|ID", 1, 1, "Destroy a key, both halves of it.",
+    {"key", "destroy", "KEY", 1, 1, "Destroy a key, both halves of it.",
      "`quadhsm trash restore` restores the key within the period of `quadhsm trash keep`.\n"
      "Otherwise only a backup can restore it. Asks first, unless --yes is given.\n\n"
      "The command refuses a name that means several keys. The key's certificate stays, and\n"
@@ -468,7 +468,7 @@ const struct command key_commands[] = {
      "the highest one that is left becomes the newest again.",
      "quadhsm key destroy signing --partition payments", destroy_options, common_options,
      keydestroy_run},
-    {"key", "rotate", "NAME|LABEL", 1, 1, "Make the next version of a key.",
+    {"key", "rotate", "KEY", 1, 1, "Make the next version of a key.",
      "The new version has the type, the uses and the label of the last one, whose label becomes\n"
      "NAME:vN. Older versions only decrypt and verify. A key without a name first gets its label\n"
      "as its name. The first rotation after a restore or a recovery skips numbers.\n\n"
@@ -480,13 +480,13 @@ const struct command key_commands[] = {
      "the purpose of the last version.",
      "quadhsm key rotate data --partition payments", rotate_options, common_options,
      keynames_run_rotate},
-    {"key", "name", "LABEL|ID [NAME]", 1, 2, "Give a key a name, so that it can have versions.",
+    {"key", "name", "KEY [NAME]", 1, 2, "Give a key a name, so that it can have versions.",
      "The key becomes version 1 and keeps its label, which is also the default of NAME. The\n"
      "gateway serves only keys with a name.",
      "quadhsm key name data --partition payments", NULL, common_options, keynames_run_name},
     {"key", "versions", "[NAME]", 0, 1, "List the versions of a name, or all names.", NULL,
      "quadhsm key versions data --partition payments", NULL, common_options, keynames_run_versions},
-    {"key", "set", "NAME|LABEL|ID", 1, 1, "Change a name's settings, or a key's folder or uses.",
+    {"key", "set", "KEY", 1, 1, "Change a name's settings, or a key's folder or uses.",
      "Each setting of a name can be changed back, because no version is destroyed.\n\n"
      "--folder is for a key, certificate or data object without a name, and cannot be undone.\n"
      "It changes all objects with this label or id, and needs an unlimited co. Afterwards only\n"
@@ -495,21 +495,21 @@ const struct command key_commands[] = {
      "the use on to later ones.",
      "quadhsm key set data --rotate-every 90d --min-decrypt-version 3", keynames_set_options,
      common_options, keynames_run_set},
-    {"key", "disable", "NAME|LABEL|ID", 1, 1, "Stop all uses of a key until it is enabled.",
+    {"key", "disable", "KEY", 1, 1, "Stop all uses of a key until it is enabled.",
      "A name or its label means all its versions, and NAME:vN or an id one. Copies of the key\n"
      "stop as well.",
      "quadhsm key disable data --partition payments", NULL, common_options, keystate_run_disable},
-    {"key", "enable", "NAME|LABEL|ID", 1, 1, "Undo `quadhsm key disable`.",
+    {"key", "enable", "KEY", 1, 1, "Undo `quadhsm key disable`.",
      "A stored copy of a destroyed key keeps that key's restrictions. Enabling the copy lifts "
      "those\n"
      "that could be lifted from the key: disabled, not active yet, dates and minimum versions.",
      "quadhsm key enable data --partition payments", NULL, common_options, keystate_run_enable},
-    {"key", "state", "LABEL|ID STATE", 2, 2, "Activate a key, or end its use for new data.",
+    {"key", "state", "KEY STATE", 2, 2, "Activate a key, or end its use for new data.",
      "STATE is active, deactivated or compromised. In the last two a key only decrypts and\n"
      "verifies, for ever. Asks first, unless --yes is given. A name means its newest version.",
      "quadhsm key state data:v1 compromised --partition payments", destroy_options, common_options,
      keystate_run_state},
-    {"key", "restrict", "NAME|LABEL|ID", 1, 1, "Make a key unextractable, for ever.",
+    {"key", "restrict", "KEY", 1, 1, "Make a key unextractable, for ever.",
      "The key can then no longer be wrapped or read, and its other uses stay. A name or its label\n"
      "means all its versions and those that rotations make later, and NAME:vN or an id one.\n"
      "Asks first, unless --yes is given.\n\n"
@@ -518,7 +518,7 @@ const struct command key_commands[] = {
      "versions nor backups, so repeat it after restoring a key.",
      "quadhsm key restrict signing --partition payments", destroy_options, common_options,
      keyrestrict_run},
-    {"key", "tag", "LABEL|ID", 1, 1, "Set or remove tags of a key.",
+    {"key", "tag", "KEY", 1, 1, "Set or remove tags of a key.",
      "`quadhsm key show` shows the tags. A new version gets those of the last one.",
      "quadhsm key tag data --set owner=billing", keystate_tag_options, common_options,
      keystate_run_tag},
@@ -549,7 +549,7 @@ const struct command key_commands[] = {
      "command makes only one attempt, so name the form unless `quadhsm key export` wrote it.",
      "quadhsm key import server.pem --partition payments --label server", keyimport_options,
      cli_co_options, keyimport_run},
-    {"key", "export", "LABEL|ID", 1, 1, "Export a key, wrapped by another key.",
+    {"key", "export", "KEY", 1, 1, "Export a key, wrapped by another key.",
      "`quadhsm key public` writes the public key of a pair. With --wrapped, writes the key\n"
      "itself, if its CKA_EXTRACTABLE and the partition's rules allow it. An RSA wrapping key\n"
      "uses CKM_RSA_AES_KEY_WRAP, and an AES key uses CKM_AES_KEY_WRAP_KWP (RFC 5649).\n\n"
@@ -567,7 +567,7 @@ const struct command key_commands[] = {
     {"key", "trusted", "", 0, 0, "List the public keys under which fixed keys can be exported.",
      "Asks for the PIN of po.", "quadhsm key trusted --partition payments", NULL, cli_po_options,
      keytrust_run_list},
-    {"key", "distrust", "FILE|LABEL|ID", 1, 1, "Undo `quadhsm key trust`.",
+    {"key", "distrust", "FILE|KEY", 1, 1, "Undo `quadhsm key trust`.",
      "Clears CKA_TRUSTED of each stored object with this public key, and destroys those that\n"
      "cannot be modified. Asks for the PIN of po. It changes neither destroyed keys nor backups,\n"
      "so look at `quadhsm key trusted` after a restore.",

@@ -18,10 +18,10 @@ struct cli_signer_place {
 };
 
 /* The usual options for a command's table, and a function that returns their values. */
-#define CLI_SIGNER_OPTIONS                                                              \
-    OPT_REQUIRED("key", "KEY", "your private key: a file, or pkcs11:token=T;object=O"), \
-        OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token"),           \
-        OPT_TEXT("key-pin-file", "FILE",                                                \
+#define CLI_SIGNER_OPTIONS                                                                   \
+    OPT_REQUIRED("key", "FILE|URI", "your private key: a file, or pkcs11:token=T;object=O"), \
+        OPT_TEXT("module", "FILE", "the PKCS#11 library of the key's token"),                \
+        OPT_TEXT("key-pin-file", "FILE",                                                     \
                  "the key's passphrase, or the PIN of its token (-: standard input)")
 struct cli_signer_place cli_signer_given(const struct cli *cli);
 

@@ -14,8 +14,8 @@ static const struct {
     const char *end;
     enum paths paths;
 } path_names[] = {
-    {"FILE", PATHS_FILES}, {"PATH", PATHS_FILES},      {".yaml", PATHS_FILES},
-    {"KEY", PATHS_FILES},  {"DIR", PATHS_DIRECTORIES}, {"FOLDER", PATHS_DIRECTORIES},
+    {"FILE", PATHS_FILES},     {"PATH", PATHS_FILES},      {".yaml", PATHS_FILES},
+    {"AUDITKEY", PATHS_FILES}, {"DIR", PATHS_DIRECTORIES}, {"FOLDER", PATHS_DIRECTORIES},
 };
 
 /* What the words before the cursor have settled. */

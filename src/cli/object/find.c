@@ -392,7 +392,9 @@ struct quadhsm_object *keyfind_only(struct cli *cli, const struct keyfind *found
     if (count != 1 || found->more) {
         (void)output_fail(
             &cli->output, QH_EINVAL,
-            "this name matches several keys; give an object's id from `quadhsm key list --json`",
+            explain_text(
+                "this %s matches several keys; give an object's id from `quadhsm key list --json`",
+                keyref_noun(&found->set)),
             "key %s", name);
         return NULL;
     }

@@ -7,6 +7,8 @@
 
 #define KEYREF_DETAIL_ROOM 2048u
 
+/* Return "label", "id" or "name", whichever the text has turned out to be. */
+const char *keyref_noun(const struct keyref_set *set);
 /* If set->several is true: say so, with an id for each key or name. Returns @ret_detail. */
 const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM]);
 /* If @text would fit an object with its FOLDER/, say what to write and return @ret_detail.

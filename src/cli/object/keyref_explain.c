@@ -75,7 +75,7 @@ static void show(const struct keyref_set *set, const struct keyref_object *shown
         (void)snprintf(what, sizeof what, "%s",
                        is_shown_whole(shown)      ? "a name with all its versions"
                        : keyref_is_version(shown) ? "a version of a name"
-                       : keyref_is_key(shown)     ? "a key without a name"
+                       : keyref_is_key(shown)     ? "a key with only a label"
                                                   : "an object that is no key");
     }
     if (shown->folder.size > 0) {
@@ -114,12 +114,23 @@ static bool is_shown_before(const struct keyref_object *object, const struct key
                : object->until_unix_s > other->until_unix_s;
 }
 
+const char *keyref_noun(const struct keyref_set *set)
+{
+    unsigned hits = 0;
+
+    for (size_t i = 0; i < set->count; i++) {
+        hits |= set->list[i].hits;
+    }
+    return hits == KEYREF_BY_LABEL ? "label" : hits == KEYREF_BY_KEY_ID ? "id" : "name";
+}
+
 const char *keyref_explain(const struct keyref_set *set, char ret_detail[KEYREF_DETAIL_ROOM])
 {
     const struct keyref_object *shown[SHOWN_MAX + 1] = {NULL};
 
-    (void)snprintf(ret_detail, KEYREF_DETAIL_ROOM,
-                   "this name matches several keys; give one of these ids instead:");
+    (void)snprintf(
+        ret_detail, KEYREF_DETAIL_ROOM,
+        "this %s matches several keys; give one of these ids instead:", keyref_noun(set));
     for (size_t count = 0; count <= SHOWN_MAX; count++) {
         for (size_t i = 0; i < set->count; i++) {
             const struct keyref_object *object = &set->list[i];

@@ -94,7 +94,7 @@ const struct command trash_commands[] = {
     {"trash", "list", "", 0, 0, "List a partition's destroyed keys that can be restored.",
      "`quadhsm trash keep` shows how long they are kept. Asks for the PIN of po.",
      "quadhsm trash list --partition payments", NULL, cli_po_options, trash_run_keys},
-    {"trash", "restore", "LABEL|ID", 0, 1, "Undelete a destroyed key, both halves of it.",
+    {"trash", "restore", "KEY", 0, 1, "Undelete a destroyed key, both halves of it.",
      "With --all, restores every destroyed key of the partition, for example after C_InitToken.\n"
      "Asks for the PIN of po.\n"
      "The certificates that have the key's id are also restored. A name means all its destroyed\n"
@@ -102,7 +102,7 @@ const struct command trash_commands[] = {
      "their ids. It says which keys are usable again, and which have got another name.",
      "quadhsm trash restore signing --partition payments", restore_options, cli_po_options,
      trash_run_key_undelete},
-    {"trash", "purge", "LABEL|ID", 0, 1, "Permanently remove a destroyed key now.",
+    {"trash", "purge", "KEY", 0, 1, "Permanently remove a destroyed key now.",
      "With --all, removes every destroyed key of the partition. Asks for the PIN of po, and for\n"
      "confirmation unless --yes is given. A name means all its destroyed versions, and NAME:vN\n"
      "all parts of one. If several keys or names fit, the command lists their ids.",

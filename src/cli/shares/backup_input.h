@@ -17,7 +17,7 @@
              "repeat it for each share (-, or without it: typed)")
 
 #define BACKUP_INPUT_PUBLIC_KEY                                                                   \
-    OPT_TEXT("public-key", "KEY",                                                                 \
+    OPT_TEXT("public-key", "AUDITKEY",                                                            \
              "refuse a backup that the cluster with this audit key did not make; `quadhsm audit " \
              "key` prints it")
 

@@ -11,6 +11,9 @@
 #include "cli/term/similar.h"
 
 #define HELP_COLUMN 28
+#define KEY_HELP                                                                          \
+    "KEY is a name, NAME:vN for one of its versions, a label, or an id in hexadecimal.\n" \
+    "Write FOLDER/ before it to choose a folder. `quadhsm key list` shows the keys.\n"
 
 static const struct option_spec standard[] = {
     OPT_FLAG("json", "print JSON, errors too"),
@@ -409,6 +412,31 @@ static void print_old_options(const struct command *command, FILE *file)
     }
 }
 
+/* Is KEY one of the words of @names, as in "FILE|KEY"? */
+static bool names_key(const char *names)
+{
+    while (names != NULL && *names != '\0') {
+        size_t length = strcspn(names, "[]| ");
+
+        if (length == 3 && strncmp(names, "KEY", length) == 0) {
+            return true;
+        }
+        names += length + strspn(names + length, "[]| ");
+    }
+    return false;
+}
+
+static bool takes_key(const struct command *command)
+{
+    const struct option_spec *spec;
+    bool takes = names_key(command->arguments);
+
+    for (unsigned i = 0; (spec = options_spec_at(command, i)) != NULL; i++) {
+        takes = takes || names_key(spec->argument);
+    }
+    return takes;
+}
+
 void options_print_help(const struct command *command, FILE *file)
 {
     bool has_own_statuses = command->text != NULL && strstr(command->text, "exit status: ") != NULL;
@@ -419,6 +447,7 @@ void options_print_help(const struct command *command, FILE *file)
     if (command->text != NULL) {
         (void)fprintf(file, "\n%s\n", command->text);
     }
+    (void)fputs(takes_key(command) ? "\n" KEY_HELP : "", file);
     (void)fputs("\noptions:\n", file);
     for (unsigned i = 0; (spec = options_spec_at(command, i)) != NULL; i++) {
         print_option(spec, file);

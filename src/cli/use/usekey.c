@@ -123,9 +123,12 @@ static const char *name_among(const struct keyfind *found, const struct quadhsm_
 
 static int fail_several(const struct usekey *key)
 {
-    char detail[DETAIL_ROOM] = "this name matches several keys; name one of these instead:";
+    char detail[DETAIL_ROOM];
     struct keyinfo info;
 
+    (void)snprintf(
+        detail, sizeof(detail),
+        "this %s matches several keys; name one of these instead:", keyref_noun(&key->found.set));
     for (size_t i = 0, shown = 0; i < key->found.count && shown <= SEVERAL_SHOWN_MAX; i++) {
         const struct quadhsm_object *object = key->found.objects[i];
         const char *name;

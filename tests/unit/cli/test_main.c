@@ -135,6 +135,9 @@ START_TEST(every_command_has_help_with_an_example_and_the_exit_status)
             ck_assert_ptr_nonnull(strstr(out_text, at->run == check_run ? "\nexit status: 0 OK"
                                                                         : "\nexit status: 0 done"));
             ck_assert_ptr_nonnull(strstr(out_text, "--json"));
+            ck_assert_ptr_null(strstr(at->arguments, "LABEL"));
+            ck_assert(strstr(at->arguments, "KEY") == NULL ||
+                      strstr(out_text, "\nKEY is a name, NAME:vN ") != NULL);
         }
         ck_assert(RUN(group->name, "--help") == 0);
     }
