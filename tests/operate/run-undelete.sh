@@ -30,7 +30,7 @@ check "while officers approve deletions, they can be undone" prints "restored fo
 check "a policy says what it implies" prints "^restore is implied, because an older record" \
     officer approval policy --needed 2 --for export
 check "without that kind nothing is kept at first" prints "cannot be restored" "$quadhsm" backup show
-check "so a deleted partition is gone" officer partition delete tmp --yes
+check "so a deletion says that it is final" prints "cannot be undone, because the trash is off" officer partition delete tmp --yes
 check "and none can be restored" none_deleted
 check_refused "a period needs a unit" 2 "no period" officer trash keep 7
 check "the owner chooses a period" officer trash keep 7d
@@ -64,7 +64,7 @@ check "the key with the name is a P-256 pair" prints '^name +named, version 1' k
 run key destroy named --yes
 run as_po trash purge named --yes
 run key generate --type ec:P-256 --label pair
-check "a key pair is destroyed" prints "trash restore" key destroy pair --yes
+check "a key pair is destroyed" prints 'trash restore pair --partition old` brings' key destroy pair --yes
 check_refused "it is gone" 1 "not found" key show pair
 check "it is among the destroyed ones" prints "^pair +private key" as_po trash list
 check "it comes back" as_po trash restore pair
@@ -121,4 +121,6 @@ for count in $(seq 65); do
     65) check_refused "too many keys name the limit" 1 "limit is 64" key encrypt twin --in "$pins/co" --out "$work/twin" ;;
     esac
 done
+run key generate last
+check "a destruction without a trash ends by saying so" prints "^this cannot be undone, except from a backup" key destroy last --yes
 finish

@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "base/cryptoki.h"
+#include "base/text.h"
 #include "cli/reach/unreached.h"
 #include "cli/object/trash.h"
 #include "cli/use/usekey.h"
@@ -77,13 +78,14 @@ static void warn_of_key(const struct destroying *destroying,
     }
 }
 
-static int confirm(const struct destroying *destroying, uint32_t period_s)
+static int confirm(const struct destroying *destroying, int64_t period_s)
 {
     struct cli *cli = destroying->key.cli;
     const struct keyref_set *set = &destroying->key.found.set;
     const char *ever = period_s > 0 ? "" : ", for ever";
     const char *what = destroying->has_key ? "key" : "certificate";
 
+    trash_warn_if_off(cli, period_s);
     unreached_warn(cli);
     if (set->kind == KEYREF_NAME) {
         cli_notice(cli,
@@ -212,17 +214,33 @@ static void say_certificates(const struct destroying *destroying)
     }
 }
 
-static void say_destroyed(const struct destroying *destroying, uint32_t period_s)
+/* Return @text if each shell passes it on unchanged, and otherwise @placeholder. */
+static const char *as_one_word(const char *text, const char *placeholder)
+{
+    for (const char *at = text; *at != '\0'; at++) {
+        if (!text_is_alnum(*at, at == text ? "_" : "_-.:/")) {
+            return placeholder;
+        }
+    }
+    return text;
+}
+
+static void say_destroyed(const struct destroying *destroying, int64_t period_s)
 {
     struct cli *cli = destroying->key.cli;
     const char *partitions[] = {options_text(&cli->options, "partition"), NULL};
     uint64_t newest = keyfind_say_newest(cli, destroying->key.token, &destroying->key.found.set);
     struct unreached unreached;
+    char command[KEYREF_DETAIL_ROOM];
 
     if (destroying->key.found.set.kind == KEYREF_NAME) {
         output_say(&cli->output, "%s is destroyed, with all its versions", destroying->name);
     }
-    trash_say_deleted(cli, period_s, "quadhsm trash restore");
+    (void)snprintf(command, sizeof command, "quadhsm trash restore %s%s%s",
+                   as_one_word(destroying->key.name, "KEY"),
+                   cli->partition_origin == NULL ? " --partition " : "",
+                   cli->partition_origin == NULL ? as_one_word(partitions[0], "P") : "");
+    trash_say_deleted(cli, period_s, command);
     unreached_ask(cli, partitions, &unreached);
     unreached_say(cli, &unreached);
     say_certificates(destroying);
@@ -241,7 +259,7 @@ int keydestroy_run(struct cli *cli)
 {
     struct destroying destroying = {.destroyed = json_array()};
     int status = usekey_open_strictly(cli, &destroying.key);
-    uint32_t period_s = 0;
+    int64_t period_s = 0;
 
     if (status == EXIT_DONE) {
         status = choose(&destroying);

@@ -32,29 +32,39 @@ QH_RESULT trash_ask_settings(struct cli *cli, Quadhsm__Response **ret_response)
     return cli_try_newer(cli, CLI_OP(kept_list, &list), CLI_RESULT(KEPT), ret_response);
 }
 
-uint32_t trash_period(struct cli *cli)
+int64_t trash_period(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
-    Quadhsm__KeptList list = {0};
+    enum qh_err err = cli->handle != NULL ? trash_ask_settings(cli, &answer) : QH_ECONN;
 
-    if (cli->handle == NULL ||
-        cli_try(cli, CLI_OP(kept_list, &list), CLI_RESULT(KEPT), &answer) != QH_OK) {
-        return 0;
+    if (err != QH_OK) {
+        return err == QH_EUNSUPPORTED ? 0 : TRASH_PERIOD_UNKNOWN;
     }
     return answer->kept->keep_s;
 }
 
-void trash_say_deleted(const struct cli *cli, uint32_t period_s, const char *command)
+void trash_warn_if_off(const struct cli *cli, int64_t period_s)
+{
+    if (period_s == 0) {
+        cli_notice(cli, "this cannot be undone, because the trash is off: `quadhsm trash keep 7d` "
+                        "switches it on");
+    }
+}
+
+void trash_say_deleted(const struct cli *cli, int64_t period_s, const char *command)
 {
     char until[OUTPUT_TIME_ROOM];
 
     if (period_s > 0) {
         output_say(&cli->output, "until %s `%s` brings it back",
-                   output_time(clock_unix_ms() / 1000 + period_s, TIME_MINUTE, until), command);
-    } else {
+                   output_time(clock_unix_ms() / 1000 + (uint64_t)period_s, TIME_MINUTE, until),
+                   command);
+    } else if (period_s == 0) {
         output_say(&cli->output,
-                   "encrypted copies remain in backups, and on the nodes' disks until "
-                   "their next snapshots");
+                   "this cannot be undone, except from a backup if you have made one; encrypted "
+                   "copies remain on the nodes' disks until their next snapshots");
+    } else {
+        output_say(&cli->output, "if the trash has it, `%s` brings it back", command);
     }
 }
 

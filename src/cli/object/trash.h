@@ -13,13 +13,16 @@
  * Errors: those of cli_try(). Owns: wire_message_free(). */
 QH_RESULT trash_ask_settings(struct cli *cli, Quadhsm__Response **ret_response);
 
-/* How long the cluster keeps something that is deleted now, in seconds. 0: not at all, or
- * unknown. */
-uint32_t trash_period(struct cli *cli);
+/* How long the cluster keeps something that is deleted now, in seconds. 0: not at all. */
+#define TRASH_PERIOD_UNKNOWN (-1)
+int64_t trash_period(struct cli *cli);
+
+/* Before a deletion: say if it is final. */
+void trash_warn_if_off(const struct cli *cli, int64_t period_s);
 
 /* After a deletion: say until when which command can undo it, or where copies remain. @period_s is
  * the result of trash_period() before the deletion. */
-void trash_say_deleted(const struct cli *cli, uint32_t period_s, const char *command);
+void trash_say_deleted(const struct cli *cli, int64_t period_s, const char *command);
 
 /* Add the destroyed objects of the partition to @set, without sources. @token must be logged in.
  * This fails if @name seems to be a name, and the node does not tell which keys it has. Returns an

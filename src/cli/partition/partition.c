@@ -349,12 +349,15 @@ static int run_init(struct cli *cli)
         status = read_state(cli, name, &unclaimed);
     }
     if (status == EXIT_DONE && !unclaimed) {
+        int64_t period_s = trash_period(cli);
+
+        trash_warn_if_off(cli, period_s);
         unreached_warn(cli);
         cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
                    name);
         status = cli_confirm_word(
             cli, name, "destroy all keys of partition %s%s, and the PINs and users of co and cu",
-            name, trash_period(cli) > 0 ? "" : ", for ever");
+            name, period_s > 0 ? "" : ", for ever");
     }
     return status == EXIT_DONE ? init_token(cli, name, unclaimed) : status;
 }
@@ -365,11 +368,12 @@ static int run_delete(struct cli *cli)
     Quadhsm__PartitionDelete remove = {.name = wire_borrow(name),
                                        .force = options_flag(&cli->options, "force")};
     char command[128];
-    uint32_t period_s = 0;
+    int64_t period_s = 0;
     int status = cli_open(cli);
 
     if (status == EXIT_DONE) {
         period_s = trash_period(cli);
+        trash_warn_if_off(cli, period_s);
         unreached_warn(cli);
         cli_notice(cli, "running applications lose their logins to %s and the handles of its keys",
                    name);
