@@ -26,6 +26,10 @@ run many 130
 run client_make www web
 export partition=web
 
+QUADHSM_PARTITION=tmp check "the variable chooses the partition to show" prints '^tmp  serial' "$quadhsm" partition show
+QUADHSM_PARTITION=tmp check "and that of the rules" prints '"partition": "tmp"' "$quadhsm" partition rules --json
+QUADHSM_PARTITION=tmp check "but an argument comes first" prints '^web  serial' "$quadhsm" partition show web
+
 check "while officers approve deletions, they can be undone" prints "restored for 7d" "$quadhsm" backup show
 check "a policy says what it implies" prints "^restore is implied, because an older record" \
     officer approval policy --needed 2 --for export

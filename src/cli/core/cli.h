@@ -157,6 +157,8 @@ int cli_login_monitor(struct cli *cli);
 /* Give --partition a value if it has none: QUADHSM_PARTITION, or else the client's only partition.
  * A later cli_confirm() names that partition. */
 int cli_choose_partition(struct cli *cli);
+/* The same for a command whose argument, if it is given, takes the place of --partition. */
+int cli_choose_partition_argument(struct cli *cli);
 /* Choose the partition and open it. Owns: quadhsm_token_close(). */
 int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token);
 /* Closes the token on every way out of the variable's scope. */

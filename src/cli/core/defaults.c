@@ -125,3 +125,17 @@ int cli_choose_partition(struct cli *cli)
     }
     return status;
 }
+
+int cli_choose_partition_argument(struct cli *cli)
+{
+    const char *name = options_argument(&cli->options, 0);
+
+    if (name == NULL) {
+        return cli_choose_partition(cli);
+    }
+    if (cli_given(cli, "partition")) {
+        return output_misuse(&cli->output, "give NAME or --partition, not both");
+    }
+    options_supply(&cli->options, "partition", name);
+    return EXIT_DONE;
+}

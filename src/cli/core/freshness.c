@@ -48,8 +48,9 @@ static const char *const show_or_set[] = {
     "cluster limits",        "cluster prefer",   "cluster repair",
     "cluster unlock-policy", "partition policy", "partition rules",
     "cluster format",        "trash keep",       NULL};
-static const char *const login_options[] = {
-    "config", "json", "password-file", "pin-file", "role", "user", "user-key", "user-module", NULL};
+static const char *const login_options[] = {"config",      "json", "partition", "password-file",
+                                            "pin-file",    "role", "user",      "user-key",
+                                            "user-module", NULL};
 
 /* Does @list have @word alone, or followed by @second? */
 static bool is_listed(const char *const *list, const char *word, const char *second)
@@ -66,7 +67,9 @@ static bool is_listed(const char *const *list, const char *word, const char *sec
 static enum freshness_kind kind_of_command(const struct options *options)
 {
     const struct command *command = options->command;
-    bool sets = options->argument_count > command->arguments_min;
+    /* The argument of a command for partitions only chooses the partition. */
+    bool sets = options->argument_count > command->arguments_min &&
+                strcmp(command->group, "partition") != 0;
 
     for (unsigned i = 0; i < options->value_count; i++) {
         sets = sets || !is_listed(login_options, options->values[i].spec->name, "");

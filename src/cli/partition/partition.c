@@ -216,9 +216,12 @@ static void print_partition(const struct cli *cli, const Quadhsm__PartitionInfo 
 static int run_show(struct cli *cli)
 {
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
-    const char *name = options_argument(&cli->options, 0);
-    int status = ask_list(cli, name, &response);
+    int status = cli_choose_partition_argument(cli);
+    const char *name = options_text(&cli->options, "partition");
 
+    if (status == EXIT_DONE) {
+        status = ask_list(cli, name, &response);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
@@ -405,6 +408,7 @@ static const struct option_spec create_options[] = {
     OPT_FLAG("legacy", "accept RSA below 2048 bits and triple DES, to decrypt and verify"),
     OPT_END,
 };
+static const struct option_spec show_options[] = {OPT_PARTITION, OPT_END};
 static const struct option_spec init_options[] = {
     OPT_PO_PIN, CLI_USER_OPTIONS, OPT_TEXT("name", "NEW", "the partition's new name"),
     OPT_YES,    OPT_END,
@@ -447,8 +451,8 @@ const struct command partition_commands[] = {
      "Shows the state of their roles and their rules. A role is ready if it has a shared\n"
      "PIN or a named user.",
      "quadhsm partition list", NULL, cli_client_options, run_list},
-    {"partition", "show", "NAME", 1, 1, "Show a partition and the state of its roles.", NULL,
-     "quadhsm partition show payments", NULL, cli_client_options, run_show},
+    {"partition", "show", "NAME", 0, 1, "Show a partition and the state of its roles.", NULL,
+     "quadhsm partition show payments", show_options, cli_client_options, run_show},
     {"partition", "delete", "NAME", 1, 1, "Delete a partition and all its keys.",
      "A partition that has keys is deleted only with --force. `quadhsm trash restore-partition`\n"
      "restores it within the period of `quadhsm trash keep`. Otherwise only a backup can\n"
@@ -462,7 +466,7 @@ const struct command partition_commands[] = {
      "--yes is given.\n"
      "A claimable partition gets its PIN only while it has no PIN, user or object.",
      "quadhsm partition reset payments", init_options, cli_client_options, run_init},
-    {"partition", "rules", "NAME", 1, 1, "Show or change what a partition allows.",
+    {"partition", "rules", "NAME", 0, 1, "Show or change what a partition allows.",
      "Without options, shows the rules. Each option changes only its own rule. The security\n"
      "officer and po can tighten a rule, but only the security officer can loosen one. Keys that\n"
      "a rule excludes stay in the partition. Keys that are merely too short still decrypt,\n"

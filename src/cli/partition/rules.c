@@ -9,9 +9,8 @@
 /* ---- options ---- */
 
 static const struct option_spec login_options[] = {
-    OPT_TEXT("role", "so|po", "the role to log in as (default: so)"),
-    OPT_PO_PIN,
-    SHARE_INPUT_OVERRIDE("recovery"),
+    OPT_PARTITION, OPT_TEXT("role", "so|po", "the role to log in as (default: so)"),
+    OPT_PO_PIN,    SHARE_INPUT_OVERRIDE("recovery"),
     OPT_END,
 };
 
@@ -159,7 +158,7 @@ int partition_rules_run(struct cli *cli)
     ANSWER_SCOPED Quadhsm__Response *answer = NULL;
     const char *role = options_text(&cli->options, "role");
     bool as_po = role != NULL && strcmp(role, "po") == 0;
-    Quadhsm__PartitionList list = {.name = wire_borrow(options_argument(&cli->options, 0))};
+    Quadhsm__PartitionList list = {0};
     Quadhsm__PartitionRules read = {0};
     struct cli_request request =
         as_po ? CLI_OP(partition_rules, &read) : CLI_OP(partition_list, &list);
@@ -174,7 +173,14 @@ int partition_rules_run(struct cli *cli)
         status = share_input_override(cli, "recovery");
     }
     if (status == EXIT_DONE) {
+        status = cli_choose_partition_argument(cli);
+    }
+    if (status == EXIT_DONE) {
+        list.name = wire_borrow(options_text(&cli->options, "partition"));
         status = cli_open(cli);
+    }
+    if (status == EXIT_DONE && given.any && cli->partition_origin != NULL) {
+        cli_notice(cli, "the partition is %s (%s)", list.name, cli->partition_origin);
     }
     /* An administrator's client needs no login to read. */
     if (status == EXIT_DONE && (as_po || given.any)) {
