@@ -10,7 +10,8 @@
 static const struct {
     char letter;
     uint32_t seconds;
-} units[] = {{'d', 86400}, {'h', 3600}, {'m', 60}, {'s', 1}};
+    const char *word;
+} units[] = {{'d', 86400, "day"}, {'h', 3600, "hour"}, {'m', 60, "minute"}, {'s', 1, "second"}};
 #define UNITS (sizeof units / sizeof units[0])
 
 /* Return the seconds in the unit @letter, or 0 for an unknown unit. */
@@ -61,4 +62,21 @@ void duration_text(uint64_t seconds, char ret_text[DURATION_TEXT_ROOM])
                                    units[i].letter);
         }
     }
+}
+
+const char *duration_words(uint64_t seconds, char ret_text[DURATION_WORDS_ROOM])
+{
+    size_t at = 0;
+
+    (void)snprintf(ret_text, DURATION_WORDS_ROOM, "0 seconds");
+    for (size_t i = 0; i < UNITS; i++) {
+        uint64_t number = seconds / units[i].seconds;
+
+        seconds %= units[i].seconds;
+        if (number > 0) {
+            at += (size_t)snprintf(ret_text + at, DURATION_WORDS_ROOM - at, "%s%" PRIu64 " %s%s",
+                                   at > 0 ? " " : "", number, units[i].word, number > 1 ? "s" : "");
+        }
+    }
+    return ret_text;
 }

@@ -6,6 +6,9 @@
 #include <stdint.h>
 
 #define DURATION_TEXT_ROOM 32u
+#define DURATION_WORDS_ROOM 64u
+/* For the refusal of a long duration, so that nobody tries 6m for six months. */
+#define DURATION_UNITS "m is minutes, and a month is 30d"
 
 /* Returns false if @text is not a duration or is more than UINT32_MAX seconds. Each number needs a
  * unit. */
@@ -13,5 +16,7 @@ bool duration_parse(const char *text, uint32_t *ret_seconds);
 
 /* The shortest text that duration_parse() reads as @seconds. */
 void duration_text(uint64_t seconds, char ret_text[DURATION_TEXT_ROOM]);
+/* The same for people, as in "1 hour 30 minutes". Returns @ret_text. */
+const char *duration_words(uint64_t seconds, char ret_text[DURATION_WORDS_ROOM]);
 
 #endif

@@ -170,7 +170,9 @@ static void check_officer_name(const struct config_value *value)
 static void read_keep(const struct config_value *value)
 {
     if (!read_duration(value, "none", 0, KEEP_MAX_S)) {
-        config_refuse(value, "is not a period; write none, or at most 365 days as in 12h or 7d");
+        config_refuse(
+            value,
+            "is not a period; write none, or at most 365 days as in 12h or 7d; " DURATION_UNITS);
     }
 }
 

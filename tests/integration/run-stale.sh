@@ -40,14 +40,14 @@ check_refused "9 seconds are too short" 2 "10s to 365d" policy apps --max-stalen
 check_refused "a number needs a unit" 2 "with a unit" policy apps --max-staleness 10
 check_refused "a policy without a change is refused" 2 "say what to change" policy apps
 run policy apps --export never
-check "10 seconds are allowed, and what may leave stays" prints 'export never, max staleness 10s' \
+check "10 seconds are allowed, and what may leave stays" prints 'export never, max staleness 10 seconds' \
     policy apps --max-staleness 10s
-check "the limit is kept when only the export changes" prints 'export wrapped, max staleness 10s' \
+check "the limit is kept when only the export changes" prints 'export wrapped, max staleness 10 seconds' \
     policy apps --export wrapped
-check "it is listed" prints 'apps .* 10s *$' "$quadhsm" partition list
+check "it is listed" prints 'apps .* 10 seconds *$' "$quadhsm" partition list
 check "a new partition can have one" "$quadhsm" partition create short --max-staleness 1h30m \
     --password-file "$so_password"
-check "it is shown" prints 'max staleness 1h30m' "$quadhsm" partition show short
+check "it is shown" prints 'max staleness 1 hour 30 minutes' "$quadhsm" partition show short
 check "both keys sign" eval 'sign apps && sign free'
 
 # --- one node does not hear of changes

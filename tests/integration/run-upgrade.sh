@@ -205,7 +205,7 @@ for node in $nodes; do
 done
 check "nothing changed" nothing_changed
 check "the partition has its limit, and the policy of the release" \
-    prints 'export never, max staleness 1h,' "$quadhsm" partition show apps
+    prints 'export never, max staleness 1 hour,' "$quadhsm" partition show apps
 check "the keys can be used" keys_work "$current"
 check "a key of the release gets another id, which makes its record compact" set_id 05 06
 check "and its own id again" set_id 06 05

@@ -71,7 +71,7 @@ check_refused "a login lasts at most 12 hours" 2 "1s to 12h" q login --ttl 12h1s
 check_refused "and at least a second" 2 "1s to 12h" q login --ttl 0s
 check_refused "a password is not tried as a PIN" 2 "give --pin-file" q login --role co --password-file "$so_password"
 check "the longest login is accepted" q login --ttl 12h --password-file "$so_password"
-check "the officer logs in for 15 minutes" prints "as security officer for 1(5m|4m)" \
+check "the officer logs in for 15 minutes" prints "as security officer for 1[45] minutes" \
     q login --password-file "$so_password"
 check "the file has no password" not grep -rqF "$(cat "$so_password")" "$logins"
 check "commands need no password" q user add eve --role auditor --new-password-file "$secret"

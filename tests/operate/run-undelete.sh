@@ -30,16 +30,17 @@ QUADHSM_PARTITION=tmp check "the variable chooses the partition to show" prints 
 QUADHSM_PARTITION=tmp check "and that of the rules" prints '"partition": "tmp"' "$quadhsm" partition rules --json
 QUADHSM_PARTITION=tmp check "but an argument comes first" prints '^web  serial' "$quadhsm" partition show web
 
-check "while officers approve deletions, they can be undone" prints "restored for 7d" "$quadhsm" backup show
+check "while officers approve deletions, they can be undone" prints "restored for 7 days" "$quadhsm" backup show
 check "a policy says what it implies" prints "^restore is implied, because an older record" \
     officer approval policy --needed 2 --for export
 check "without that kind nothing is kept at first" prints "cannot be restored" "$quadhsm" backup show
 check "so a deletion says that it is final" prints "cannot be undone, because the trash is off" officer partition delete tmp --yes
 check "and none can be restored" none_deleted
 check_refused "a period needs a unit" 2 "no period" officer trash keep 7
+check_refused "and there are no months" 2 "m is minutes" officer trash keep 6M
 check "the owner chooses a period" officer trash keep 7d
-check "it is shown" prints "7d" "$quadhsm" backup show
-check "also without an argument or a login" prints "restored for 7d" "$quadhsm" trash keep
+check "it is shown" prints "7 days" "$quadhsm" backup show
+check "also without an argument or a login" prints "restored for 7 days" "$quadhsm" trash keep
 check "and under the old name" prints '"keep_s": 604800' "$quadhsm" backup keep --json
 run officer approval policy --for all
 
@@ -62,7 +63,7 @@ check "but under another name" officer trash restore-partition web --name old
 partition=old
 check "with its keys" key show many-1
 
-run key generate named
+check "a schedule is spelled out" prints "every 6 minutes" key generate named --rotate-every 6m
 check_refused "a name is given only once" 1 "name" key generate named
 check "the key with the name is a P-256 pair" prints '^name +named, version 1' key show named
 run key destroy named --yes
@@ -92,7 +93,7 @@ check_refused "the approval was for that command only" 1 "must approve" \
     "$quadhsm" trash restore many-6 --partition old --pin-file "$pins/po"
 
 check_refused "one officer does not shorten the period" 1 "must approve" officer_alone trash keep none
-check "and two not below the least one" prints "for 7d, the least period" officer trash keep none
+check "and two not below the least one" prints "for 7 days, the least period" officer trash keep none
 run key destroy many-8 --yes
 check "so a destroyed key is still kept" prints "^many-8 " as_po trash list
 check_refused "and one person does not purge it" 1 "must approve" \

@@ -65,7 +65,7 @@ check "a backup is resealed while no node runs" prints "was read back" \
 cp printed plan
 check "the remains of a killed command are gone" not test -e new.reseal-part
 check "the plan lists the last change first" is_listed_before "client +web" "credential .*access key of shop"
-check "it warns of the access key" grep -q "access key QUADHSM.* ends 1h after the reseal, and the thief" plan
+check "it warns of the access key" grep -q "access key QUADHSM.* ends 1 hour after the reseal, and the thief" plan
 check "and of the old password" grep "never set the old one" plan
 check "and that the cluster was not frozen" grep "was not frozen" plan
 check "it has the end of the grace" grep "the grace ends at about 2" plan

@@ -91,7 +91,7 @@ check "by the id on its sheet" officer backup handed-out "$(awk 'NR == 1 { print
 
 run nodes_catch_up alpha beta
 node_kill alpha beta
-check "a clock that is behind the data gets a warning" prints 'clock is (1d|23h.*) behind the data' a_day_ago recover beta --show
+check "a clock that is behind the data gets a warning" prints 'clock is (1 day|23 hours.*) behind the data' a_day_ago recover beta --show
 check "a right one does not" prints_no clock recover beta --show
 first=$(generation_of beta)
 check "the later recovery outranks the earlier one" test "$(generation_of alpha)" -gt "$first"

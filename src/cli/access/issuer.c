@@ -195,9 +195,9 @@ static int run_remove(struct cli *cli)
 
 static void cell_duration(struct table *table, const json_t *value)
 {
-    char text[DURATION_TEXT_ROOM];
+    char text[DURATION_WORDS_ROOM];
 
-    duration_text((uint64_t)json_integer_value(value), text);
+    (void)duration_words((uint64_t)json_integer_value(value), text);
     table_cell(table, STYLE_PLAIN, "%s", json_is_null(value) ? "as JWT" : text);
 }
 

@@ -166,7 +166,7 @@ static void say_copy(const struct output *output, const Quadhsm__CopyState *copy
 
 static int run_show(struct cli *cli)
 {
-    char period[DURATION_TEXT_ROOM], key_id[RECOVERY_ID_ROOM] = "";
+    char period[DURATION_WORDS_ROOM], key_id[RECOVERY_ID_ROOM] = "";
     char made[OUTPUT_TIME_ROOM];
     uint64_t made_unix_s = 0;
     const Quadhsm__CopyState *copy = NULL;
@@ -185,7 +185,7 @@ static int run_show(struct cli *cli)
     if (response->kept->backup_key_id.len == RECOVERY_ID_SIZE) {
         recovery_id_text(response->kept->backup_key_id.data, key_id);
     }
-    duration_text(response->kept->keep_s, period);
+    (void)duration_words(response->kept->keep_s, period);
     if (cluster_state_ask(cli->handle, &state) == QH_OK) {
         made_unix_s = state->cluster->backup_unix_s;
         copy = state->cluster->copy;

@@ -118,9 +118,9 @@ static void add_issuer(struct listing *listing, const struct directory_issuer *i
 static void add_settings(struct listing *listing, const struct directory *directory,
                          const struct reseal_made *made)
 {
-    char period[DURATION_TEXT_ROOM];
+    char period[DURATION_WORDS_ROOM];
 
-    duration_text(directory->keep_s, period);
+    (void)duration_words(directory->keep_s, period);
     add_row(listing, record_key_settings(), "settings", directory->cluster_name, 0,
             "approvals: %u, trash keep: %s, shared password: %s, members unlock: %s",
             directory->approvals_needed, directory->keep_s > 0 ? period : "not set",
@@ -217,10 +217,10 @@ static void say_revoked(const struct output *output, const struct reseal_wish *w
 void reseal_plan_warn(const struct output *output, const struct directory *directory,
                       const struct reseal_wish *wish)
 {
-    char period[DURATION_TEXT_ROOM], end[DURATION_TEXT_ROOM + 32] = "with the restore";
+    char period[DURATION_WORDS_ROOM], end[DURATION_WORDS_ROOM + 32] = "with the restore";
 
     if (wish->grace_s > 0) {
-        duration_text(wish->grace_s, period);
+        (void)duration_words(wish->grace_s, period);
         (void)snprintf(end, sizeof end, "%s after the reseal", period);
     }
     if (wish->stolen) {

@@ -242,12 +242,12 @@ int placement_run_demote(struct cli *cli)
 static int show_repair(const struct cli *cli, uint32_t after_s)
 {
     json_t *result = json_pack("{s:I}", "repair_after_s", (json_int_t)after_s);
-    char after[DURATION_TEXT_ROOM];
+    char after[DURATION_WORDS_ROOM];
 
     if (after_s == 0) {
         return output_result(&cli->output, result, "repair is off: only commands move votes");
     }
-    duration_text(after_s, after);
+    (void)duration_words(after_s, after);
     return output_result(&cli->output, result,
                          "repair is on: a replica takes the vote of a node that is dead for %s",
                          after);

@@ -598,10 +598,10 @@ static void describe_recovery(const struct deploy_plan *plan, const struct deplo
 static void describe_keep(const struct deploy_plan *plan, const struct deploy_step *step,
                           struct text *text)
 {
-    char duration[DURATION_TEXT_ROOM];
+    char duration[DURATION_WORDS_ROOM];
 
     (void)step;
-    duration_text(plan->config->keep_s, duration);
+    (void)duration_words(plan->config->keep_s, duration);
     text_add(text, "keep deleted keys and partitions for %s", duration);
 }
 

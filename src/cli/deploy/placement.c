@@ -62,10 +62,10 @@ static void describe_preference(const struct deploy_plan *plan, const struct dep
 static void describe_repair(const struct deploy_plan *plan, const struct deploy_step *step,
                             struct text *text)
 {
-    char duration[DURATION_TEXT_ROOM];
+    char duration[DURATION_WORDS_ROOM];
 
     (void)step;
-    duration_text(plan->config->repair_after_s, duration);
+    (void)duration_words(plan->config->repair_after_s, duration);
     text_add(text, "let a replica take the vote of a node that is dead for %s", duration);
 }
 

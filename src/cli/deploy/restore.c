@@ -110,7 +110,7 @@ static int confirm(struct deploy *deploy)
     const struct backup_file_head *head = &deploy->backup.restored.head;
     struct deploy_job *job = &deploy->world.job;
     JSON_SCOPED json_t *left_out = NULL;
-    char made[32], age[DURATION_TEXT_ROOM];
+    char made[32], age[DURATION_WORDS_ROOM];
 
     if (deploy->plan.continues) {
         SAY(deploy, "cluster %s: an earlier run has restored it from %s, so no backup is read",
@@ -123,7 +123,7 @@ static int confirm(struct deploy *deploy)
     (void)snprintf(job->backup, sizeof job->backup, "%s", deploy->world.backup.id);
     job->generation = head->generation;
     left_out = backup_input_left_out(&deploy->backup);
-    duration_text(
+    (void)duration_words(
         deploy->world.unix_s > head->made_unix_s ? deploy->world.unix_s - head->made_unix_s : 0,
         age);
     (void)text_time(head->made_unix_s, "%Y-%m-%d %H:%M UTC", made, sizeof made);

@@ -143,5 +143,5 @@ const char *deploy_rules_value(const struct rule *rule, const struct rules *rule
         (void)text_join(ret_text, DEPLOY_RULES_VALUE_ROOM, ",", "%s",
                         rules_text_mechanism(rules->mechanisms[i], number));
     }
-    return ret_text[0] != '\0' ? ret_text : partition_rules_value(rules, rule->option, ret_text);
+    return ret_text[0] != '\0' ? ret_text : partition_rules_text(rule, rules, ret_text);
 }

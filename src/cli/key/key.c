@@ -184,6 +184,7 @@ static int generate(struct cli *cli, struct quadhsm_token *token, const struct k
     } else if (listing_add(&listing, objects, count) == QH_OK) {
         listing_print(&listing, &cli->output);
     }
+    keynames_say_schedule(cli);
     quadhsm_object_free(objects[0]);
     quadhsm_object_free(objects[1]);
     return EXIT_DONE;

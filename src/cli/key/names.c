@@ -99,7 +99,8 @@ int keynames_add_settings(struct cli *cli, struct attrlist *list)
 
     if (every != NULL && strcmp(every, "off") != 0 && strcmp(every, "0") != 0 &&
         !duration_parse(every, &every_s)) {
-        return output_misuse(&cli->output, "--rotate-every is a time such as 12h or 90d, or off");
+        return output_misuse(
+            &cli->output, "--rotate-every is a time such as 12h or 90d, or off; " DURATION_UNITS);
     }
     if (hmac != NULL && strcmp(hmac, "on") != 0 && strcmp(hmac, "off") != 0) {
         return output_misuse(&cli->output, "--hmac is on or off");
@@ -120,6 +121,17 @@ int keynames_add_settings(struct cli *cli, struct attrlist *list)
 }
 
 /* ---- showing ---- */
+
+void keynames_say_schedule(const struct cli *cli)
+{
+    const char *every = options_maybe_text(&cli->options, "rotate-every");
+    char text[DURATION_WORDS_ROOM];
+    uint32_t every_s;
+
+    if (every != NULL && duration_parse(every, &every_s) && every_s > 0) {
+        output_say(&cli->output, "the cluster rotates it every %s", duration_words(every_s, text));
+    }
+}
 
 static json_t *head_json(const struct quadhsm_object *head)
 {
@@ -158,10 +170,10 @@ static void cell_time(struct table *table, const json_t *value)
 
 static void cell_every(struct table *table, const json_t *value)
 {
-    char text[DURATION_TEXT_ROOM] = "-";
+    char text[DURATION_WORDS_ROOM] = "-";
 
     if (json_integer_value(value) > 0) {
-        duration_text((uint64_t)json_integer_value(value), text);
+        (void)duration_words((uint64_t)json_integer_value(value), text);
     }
     table_cell(table, STYLE_PLAIN, "%s", text);
 }

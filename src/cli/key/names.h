@@ -24,5 +24,7 @@ int keynames_choose_label(struct cli *cli);
 void keynames_add_name(const struct cli *cli, struct attrlist *template);
 /* Add the settings that the options give. */
 int keynames_add_settings(struct cli *cli, struct attrlist *list);
+/* Spell --rotate-every out after a key was made with it. */
+void keynames_say_schedule(const struct cli *cli);
 
 #endif

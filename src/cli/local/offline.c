@@ -93,12 +93,12 @@ int offline_ask(const struct cli *cli, const char *const *options, struct bytes 
 
 void offline_warn_of_clock(const struct cli *cli, uint64_t behind_s)
 {
-    char period[DURATION_TEXT_ROOM];
+    char period[DURATION_WORDS_ROOM];
 
     if (behind_s == 0) {
         return;
     }
-    duration_text(behind_s - behind_s % 60, period);
+    (void)duration_words(behind_s - behind_s % 60, period);
     (void)fprintf(cli->output.err,
                   "quadhsm: warning: this machine's clock is %s behind the data, so an earlier "
                   "recovery or restore may outrank this one: correct the clock first, unless it "

@@ -78,10 +78,10 @@ static json_t *file_json(const struct ticket_file *file)
 
 static void say_login(const struct cli *cli, const struct ticket_file *file)
 {
-    char title[KEPT_TITLE_ROOM], left[DURATION_TEXT_ROOM], until[OUTPUT_TIME_ROOM];
+    char title[KEPT_TITLE_ROOM], left[DURATION_WORDS_ROOM], until[OUTPUT_TIME_ROOM];
     const char *variable = cli_role_variable((int)file->role);
 
-    duration_text(seconds_left(file), left);
+    (void)duration_words(seconds_left(file), left);
     output_say(&cli->output, "logged in as %s for %s, until %s UTC", kept_title(file, title), left,
                output_time(file->ends_unix_ms / 1000u, TIME_SECOND, until));
     if (variable != NULL) {

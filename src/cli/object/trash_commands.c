@@ -16,7 +16,7 @@ static json_t *period_json(uint32_t keep_s)
 /* The policy on approvals can make the period longer than @asked_s. */
 static int say_period(struct cli *cli, uint32_t keep_s, uint32_t asked_s)
 {
-    char period[DURATION_TEXT_ROOM];
+    char period[DURATION_WORDS_ROOM];
 
     if (keep_s == 0) {
         return output_result(
@@ -24,7 +24,7 @@ static int say_period(struct cli *cli, uint32_t keep_s, uint32_t asked_s)
             "partitions and keys that are deleted from now on cannot be restored: `quadhsm trash "
             "keep 7d` changes that. Earlier deletions stay in the trash until their period ends");
     }
-    duration_text(keep_s, period);
+    (void)duration_words(keep_s, period);
     return output_result(
         &cli->output, period_json(keep_s),
         "partitions and keys that are deleted from now on can be restored for %s%s: see "
@@ -49,7 +49,8 @@ static int set_period(struct cli *cli, const char *text)
 
     if (strcmp(text, "none") != 0 && strcmp(text, "0") != 0 &&
         !duration_parse(text, &settings.keep_s)) {
-        return output_misuse(&cli->output, "\"%s\" is no period: write 7d or 12h, or none", text);
+        return output_misuse(
+            &cli->output, "\"%s\" is no period: write 7d or 12h, or none; " DURATION_UNITS, text);
     }
     status = cli_login_so(cli);
     if (status != EXIT_DONE) {

@@ -63,9 +63,9 @@ static void cell_overlap(struct table *table, uint64_t until_unix_ms)
 {
     uint64_t now_unix_ms = clock_unix_ms();
     uint64_t left_ms = until_unix_ms > now_unix_ms ? until_unix_ms - now_unix_ms : 0;
-    char text[DURATION_TEXT_ROOM];
+    char text[DURATION_WORDS_ROOM];
 
-    duration_text((left_ms + 59999u) / 60000u * 60u, text);
+    (void)duration_words((left_ms + 59999u) / 60000u * 60u, text);
     table_cell(table, STYLE_GOOD, "2 PINs for %s", text);
 }
 

@@ -199,8 +199,8 @@ void partition_rules_add_json(const struct rules *rules, bool nested, json_t *ob
 /* ---- text ---- */
 
 /* A list of mechanisms shows its first one. */
-static const char *value_text(const struct rule *rule, const struct rules *rules,
-                              char ret_text[PARTITION_RULES_TEXT_ROOM])
+const char *partition_rules_text(const struct rule *rule, const struct rules *rules,
+                                 char ret_text[PARTITION_RULES_TEXT_ROOM])
 {
     uint32_t value = rule_value(rule, rules);
 
@@ -222,6 +222,14 @@ static const char *value_text(const struct rule *rule, const struct rules *rules
     return value != 0 ? ret_text : "none";
 }
 
+static const char *value_words(const struct rule *rule, const struct rules *rules,
+                               char ret_text[PARTITION_RULES_TEXT_ROOM])
+{
+    return rule->kind == RULE_DURATION && rule_value(rule, rules) != 0
+               ? duration_words(rule_value(rule, rules), ret_text)
+               : partition_rules_text(rule, rules, ret_text);
+}
+
 const char *partition_rules_value(const struct rules *rules, const char *option,
                                   char ret_text[PARTITION_RULES_TEXT_ROOM])
 {
@@ -231,7 +239,7 @@ const char *partition_rules_value(const struct rules *rules, const char *option,
         rule++;
         QH_ASSERT(rule < rule_table + RULE_COUNT);
     }
-    return value_text(rule, rules, ret_text);
+    return value_words(rule, rules, ret_text);
 }
 
 const char *partition_rules_summary(const struct rules *rules,
@@ -240,7 +248,7 @@ const char *partition_rules_summary(const struct rules *rules,
     char texts[3][PARTITION_RULES_TEXT_ROOM];
 
     (void)snprintf(ret_text, PARTITION_RULES_TEXT_ROOM,
-                   "export %.32s, max staleness %.32s, legacy %.32s",
+                   "export %.32s, max staleness %.48s, legacy %.32s",
                    partition_rules_value(rules, "export", texts[0]),
                    partition_rules_value(rules, "max-staleness", texts[1]),
                    partition_rules_value(rules, "legacy", texts[2]));
@@ -255,7 +263,7 @@ void partition_rules_print(const struct rules *rules, const struct output *outpu
 
     table_init(&table, heads);
     for (const struct rule *rule = rule_table; rule < rule_table + RULE_COUNT; rule++) {
-        const char *value = value_text(rule, rules, text);
+        const char *value = value_words(rule, rules, text);
         bool unset = strcmp(value, "none") == 0 || strcmp(value, "off") == 0;
 
         table_cell(&table, STYLE_BOLD, "%s", rule->option);

@@ -42,6 +42,9 @@ void partition_rules_print(const struct rules *rules, const struct output *outpu
  * second "export wrapped, max staleness none, legacy off". */
 const char *partition_rules_value(const struct rules *rules, const char *option,
                                   char ret_text[PARTITION_RULES_TEXT_ROOM]);
+/* The value of @rule as its option takes it, which is 10m and not 10 minutes. */
+const char *partition_rules_text(const struct rule *rule, const struct rules *rules,
+                                 char ret_text[PARTITION_RULES_TEXT_ROOM]);
 const char *partition_rules_summary(const struct rules *rules,
                                     char ret_text[PARTITION_RULES_TEXT_ROOM]);
 

@@ -58,6 +58,18 @@ START_TEST(the_text_of_a_duration_is_read_as_the_same)
 }
 END_TEST
 
+START_TEST(words_spell_each_unit_out)
+{
+    char text[DURATION_WORDS_ROOM];
+
+    ck_assert_str_eq(duration_words(0, text), "0 seconds");
+    ck_assert_str_eq(duration_words(360, text), "6 minutes");
+    ck_assert_str_eq(duration_words(90061, text), "1 day 1 hour 1 minute 1 second");
+    ck_assert_str_eq(duration_words(UINT64_MAX - 25216, text),
+                     "213503982334600 days 23 hours 59 minutes 59 seconds");
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("duration");
@@ -66,6 +78,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_duration_has_one_unit_or_several);
     tcase_add_test(tcase, anything_else_is_refused);
     tcase_add_test(tcase, the_text_of_a_duration_is_read_as_the_same);
+    tcase_add_test(tcase, words_spell_each_unit_out);
     suite_add_tcase(suite, tcase);
     return test_main(suite);
 }

@@ -71,7 +71,7 @@ START_TEST(options_go_into_the_message_and_are_printed_as_text_and_json)
                                             "                CKM_AES_GCM\n"
                                             "rsa-min         3072 bits\n"
                                             "ec-min          none\n"
-                                            "login           8h\n"
+                                            "login           8 hours\n"
                                             "audit           failures\n"
                                             "audit-required  off\n"
                                             "objects         none\n"
