@@ -25,6 +25,24 @@ static bool is_plain(const char *place)
     return true;
 }
 
+/* A URL and an NFS share look like a remote of rclone, and some owners name a remote so. */
+static void check_remote(const struct config_value *section, const char *place)
+{
+    const char *path = strchr(place, ':') + 1;
+
+    if (config_has(section, "rclone_config") || path[0] != '/') {
+        config_require(section, "rclone_config");
+    } else if (path[1] == '/') {
+        config_complain(section, "to",
+                        "is a URL; describe the storage as a remote of rclone in rclone_config, "
+                        "and write REMOTE:PATH, such as vault:bucket/hsm");
+    } else {
+        config_complain(section, "to",
+                        "looks like an NFS share; mount it on the hosts and write that folder, "
+                        "or add rclone_config if it is a remote of rclone");
+    }
+}
+
 void deploy_backups_check(const struct config_value *section)
 {
     struct deploy_backups *backups = section->field;
@@ -44,7 +62,7 @@ void deploy_backups_check(const struct config_value *section)
                         "has special characters; use only letters, digits, spaces and /_-.:@+, "
                         "and put a remote's options into rclone_config");
     } else if (deploy_backups_is_remote(backups->to)) {
-        config_require(section, "rclone_config");
+        check_remote(section, backups->to);
     } else if (backups->to[0] != '/') {
         config_complain(section, "to",
                         "is a relative path; write a folder of the hosts that begins with /, or "

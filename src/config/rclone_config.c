@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "base/explain.h"
+#include "base/utf8.h"
 
 #define FILE_KEY_END "_file"
 
@@ -97,7 +98,7 @@ static void copy_section(struct cutting *cutting, struct bytes config, struct by
     bool inside = false, found = false;
 
     while (config.size > 0) {
-        struct bytes line = trim(take(&config, '\n'));
+        struct bytes line = trim(utf8_trim_line(take(&config, '\n')));
 
         if (text_begins(line, "[")) {
             struct bytes rest = {line.base + 1, line.size - 1};

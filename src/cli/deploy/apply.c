@@ -31,6 +31,11 @@ static void plan_offline(struct deploy *deploy)
     }
     deploy->world.has = ~0u;
     deploy_plan_make(&deploy->goal, &deploy->world, plan);
+    deploy_backups_observe(deploy);
+    if (deploy->world.local.stamp_problem[0] != '\0') {
+        NOTE(plan, "backups: %s; correct that before `quadhsm deploy apply`",
+             deploy->world.local.stamp_problem);
+    }
     for (unsigned i = 0; i < config->officer_count; i++) {
         note_missing(config->officers[i].key, plan);
     }

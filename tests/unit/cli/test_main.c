@@ -319,6 +319,37 @@ START_TEST(missing_configuration_ends_with_1_and_names_the_file)
 }
 END_TEST
 
+static void write_file(const char *name, const char *text)
+{
+    char path[192];
+    FILE *file;
+
+    (void)snprintf(path, sizeof(path), "%s/%s", dir, name);
+    file = fopen(path, "w");
+    ck_assert_ptr_nonnull(file);
+    ck_assert_int_ge(fputs(text, file), 0);
+    ck_assert_int_eq(fclose(file), 0);
+}
+
+START_TEST(offline_plan_reads_the_configuration_of_rclone)
+{
+    char path[192];
+
+    (void)snprintf(path, sizeof(path), "%s/d.yaml", dir);
+    write_file("d.yaml", "cluster: t\nregions: [east]\n"
+                         "hosts: [{name: a, region: east, address: 127.0.0.1}]\n"
+                         "recovery: {out: r}\nbackups: {to: 'vault:q', rclone_config: r.conf}\n");
+    ck_assert_msg(RUN("deploy", "plan", "--offline", path) == 0, "%s", err_text);
+    ck_assert_ptr_nonnull(strstr(out_text, "r.conf: No such file"));
+    write_file("r.conf", "");
+    ck_assert_int_eq(RUN("deploy", "plan", "--offline", path), 0);
+    ck_assert_ptr_nonnull(strstr(out_text, "r.conf: it lacks the remote"));
+    write_file("r.conf", "\xef\xbb\xbf[vault]\ntype = local\n"); /* with a byte order mark */
+    ck_assert_int_eq(RUN("deploy", "plan", "--offline", path), 0);
+    ck_assert_ptr_null(strstr(out_text, "r.conf"));
+}
+END_TEST
+
 START_TEST(errors_are_json_when_asked_for)
 {
     json_t *object;
@@ -354,6 +385,7 @@ TEST_MAIN()
     tcase_add_test(tcase, role_passwd_takes_a_password_only_for_the_officer);
     tcase_add_test(tcase, no_node_at_the_socket_ends_with_3);
     tcase_add_test(tcase, missing_configuration_ends_with_1_and_names_the_file);
+    tcase_add_test(tcase, offline_plan_reads_the_configuration_of_rclone);
     tcase_add_test(tcase, errors_are_json_when_asked_for);
     suite_add_tcase(suite, tcase);
     return test_main(suite);

@@ -341,6 +341,8 @@ START_TEST(controls_that_contradict_each_other_are_refused)
         {"backups: {to: '/mnt/%h'}", "has special characters"},
         {"backups: {to: 'a,pass=x:b', rclone_config: r}", "has special characters"},
         {"backups: {to: 'a:b'}", "rclone_config"},
+        {"backups: {to: 'nas:/export/backups'}", "looks like an NFS share"},
+        {"backups: {to: 's3://bucket/hsm'}", "is a URL"},
         {"backups: {to: /b, rclone_config: r}", "is not used for a folder"},
         {"backups: {to: /b, daily: 0}", "backups.daily"},
         {"backups: {to: /b}\nbackup_timer: false", "needs the timer"},
