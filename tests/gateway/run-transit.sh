@@ -52,6 +52,9 @@ check "a user of cu uses keys and changes none" python3 "$steps" roles
 check "further mounts, tools and public keys are served" python3 "$steps" others
 check "another path names the guide" gateway_answers 404 'transit.md' shop GET secret/data/x
 check "and so does another login" gateway_answers 404 'auth/cert/login.*transit.md' shop POST auth/approle/login
+check "a part that Transit lacks here names the command" gateway_answers 404 'quadhsm key request' shop POST transit/keys/x/csr
+check "another one does not blame the mount" gateway_answers 404 'the mount is right' shop GET transit/cache-config
+check "an import begins with a refusal that Vault shows" gateway_answers 400 'quadhsm key import' shop GET transit/wrapping_key
 
 # ---- deletion
 

@@ -13,6 +13,16 @@
 static const char no_path[] =
     "unsupported path: this is a Quadhsm gateway, which serves only Transit, "
     "at the mounts that its gateway.yaml names" GUIDE;
+static const char not_served[] =
+    "unsupported path: the mount is right, but a Quadhsm gateway lacks this part of Transit" GUIDE;
+static const char no_certificates[] =
+    "unsupported path: a Quadhsm gateway has no certificates for keys; use `quadhsm key request "
+    "KEY` and `quadhsm key import FILE`" GUIDE;
+static const char no_trim[] =
+    "unsupported path: a Quadhsm gateway does not trim keys; raise min_decryption_version, or use "
+    "`quadhsm key destroy NAME:vN`" GUIDE;
+static const char no_import[] =
+    "unsupported path: a Quadhsm gateway imports no keys; use `quadhsm key import FILE`" GUIDE;
 const char router_no_login[] =
     "unsupported path: a Quadhsm gateway takes only its own tokens, auth/cert/login, and a JWT at "
     "auth/MOUNT/login, and makes no child tokens" GUIDE;
@@ -56,6 +66,8 @@ static const struct row {
     {"GET", "M/export/*", "other", .refusal = stays},
     {"GET", "M/byok-export/*", "other", .refusal = stays},
     {"GET", "M/backup/*", "other", .refusal = stays},
+    /* Vault's client drops the text of a 404 for a GET, and then reports a missing mount. */
+    {"GET", "M/wrapping_key", "other", .refusal = no_import},
     {"GET", "auth/token/lookup-self", "lookup-self", .run = auth_lookup},
     {"POST", "auth/token/lookup-self", "lookup-self", .run = auth_lookup},
     {"POST", "auth/token/renew-self", "renew-self", .run = auth_renew},
@@ -68,6 +80,15 @@ static const struct row {
     {"GET", "sys/seal-status", "health", .run = status_seal, .access = ROUTE_OPEN},
     {"GET", "sys/init", "health", .run = status_init, .access = ROUTE_OPEN},
     {"GET", "sys/leader", "health", .run = status_leader, .access = ROUTE_OPEN},
+};
+
+/* The parts of Transit that have no row, by their paths below a mount. The first match counts. */
+static const struct {
+    const char *pattern, *reason;
+} lacking[] = {
+    {"/keys/K/csr", no_certificates}, {"/keys/K/set-certificate", no_certificates},
+    {"/keys/K/trim", no_trim},        {"/keys/K/import*", no_import},
+    {"/restore*", no_import},
 };
 
 /* Copy a segment of a path, or "" if it cannot be a name. */
@@ -154,6 +175,22 @@ static size_t mount_length(const struct gateway_config *config, const char *path
     return 0;
 }
 
+/* Return why no row has @path, which begins with a mount of @mount characters. */
+static const char *explain_path(const char *path, size_t mount)
+{
+    struct route scratch;
+
+    if (mount == 0) {
+        return strncmp(path, "auth/", 5) == 0 ? router_no_login : no_path;
+    }
+    for (size_t i = 0; i < sizeof lacking / sizeof *lacking; i++) {
+        if (matches(lacking[i].pattern, path + mount, &scratch)) {
+            return lacking[i].reason;
+        }
+    }
+    return not_served;
+}
+
 void router_find(const struct gateway_config *config, const char *method, const char *target,
                  struct route *ret_route)
 {
@@ -167,7 +204,7 @@ void router_find(const struct gateway_config *config, const char *method, const 
     method = meant_method(method, target);
     copy_path(target + 4, path);
     mount = mount_length(config, path);
-    ret_route->reason = strncmp(path, "auth/", 5) == 0 ? router_no_login : no_path;
+    ret_route->reason = explain_path(path, mount);
     for (const struct row *row = rows; row < rows + sizeof rows / sizeof *rows; row++) {
         if (row->pattern[0] == 'M'
                 ? mount == 0 || !matches(row->pattern + 1, path + mount, ret_route)
