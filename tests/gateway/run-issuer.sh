@@ -69,6 +69,8 @@ check "a credential names it" guide po_approved 'credential add'
 check "and accepts nothing yet" is_unknown week1
 check "a refresh needs no login and no approval" guide "$quadhsm" 'issuer refresh'
 check "it ends the finding" soon not status_says issuer_late
+check "the list of clients marks the refresher" prints '^keys1 .*refresher' "$quadhsm" client list
+check "and no other client" prints_no '^admin .*refresher' "$quadhsm" client list
 check "the list has the key" prints '^ci +1 +keys1 ' guide po_alone 'issuer list'
 check "a program logs in" session_begin week1
 mount=teams/kubernetes-prod check "at any mount" logs_in week1
@@ -117,6 +119,7 @@ run approved as_po issuer add wrong --url "$issuer_url/tenant" --refresher keys1
 run issuer_publish week4
 check_refused "a document of another issuer is refused" 1 "exactly this issuer" refresh
 check "which stops no other refresh" logs_in week4
+check_refused "whose row the JSON has beside the error" 1 '"name": "ci"' refresh --json
 run as_po issuer remove wrong --yes
 run partition_make test
 partition='test' run approved as_po issuer add ci --url "$issuer_url/test" --refresher keys1

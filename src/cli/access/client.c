@@ -189,6 +189,17 @@ static void cell_end(struct table *table, const Quadhsm__ClientInfo *info)
                "%s%s", output_time(ends_s, TIME_DAY, day), ends_s <= now_s ? ", over" : "");
 }
 
+static void cell_kind(struct table *table, const Quadhsm__ClientInfo *info)
+{
+    const char *kind = info->admin     ? "admin"
+                       : info->monitor ? "monitor"
+                       : info->gateway ? "gateway"
+                                       : "";
+
+    table_cell(table, STYLE_PLAIN, "%s%s%s", kind, kind[0] != '\0' && info->refresher ? "," : "",
+               info->refresher ? "refresher" : "");
+}
+
 /* Print advice for clients that use an old or expired certificate. */
 static void say_ends(const struct cli *cli, const Quadhsm__ClientInfoList *list)
 {
@@ -229,11 +240,7 @@ static void print_clients(const struct cli *cli, const Quadhsm__ClientInfoList *
         table_day(&table, info->enrolled_unix_s);
         cell_end(&table, info);
         table_day(&table, info->last_seen_unix_s);
-        table_cell(&table, STYLE_PLAIN, "%s",
-                   info->admin     ? "admin"
-                   : info->monitor ? "monitor"
-                   : info->gateway ? "gateway"
-                                   : "");
+        cell_kind(&table, info);
         table_cell(&table, STYLE_PLAIN, "%s", partitions);
     }
     table_print(&table, &cli->output, 0, true);
@@ -243,7 +250,7 @@ static void print_clients(const struct cli *cli, const Quadhsm__ClientInfoList *
 static json_t *client_json(const Quadhsm__ClientInfo *info)
 {
     return json_pack(
-        "{s:o, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b}", "name",
+        "{s:o, s:b, s:I, s:o, s:o, s:o, s:o, s:o, s:o, s:b, s:b, s:b}", "name",
         cli_json_text(info->name), "admin", (int)info->admin, "enrolled_unix_s",
         (json_int_t)info->enrolled_unix_s, "fingerprint",
         cli_json_hex(info->fingerprint.data, info->fingerprint.len), "partitions",
@@ -251,7 +258,7 @@ static json_t *client_json(const Quadhsm__ClientInfo *info)
         cli_json_nonzero(info->certificate_ends_unix_s), "last_seen_unix_s",
         cli_json_nonzero(info->last_seen_unix_s), "old_certificate_ends_unix_s",
         cli_json_nonzero(info->old_certificate_ends_unix_s), "access", access_json(info), "monitor",
-        (int)info->monitor, "gateway", (int)info->gateway);
+        (int)info->monitor, "gateway", (int)info->gateway, "refresher", (int)info->refresher);
 }
 
 static int ask_list(struct cli *cli, Quadhsm__Response **ret_answer)

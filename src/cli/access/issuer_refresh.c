@@ -224,7 +224,8 @@ static int refresh_all(struct refresh *refresh, const Quadhsm__IssuerInfoList *l
             }
         }
     }
-    if (result == EXIT_DONE) {
+    /* An empty list would hide the error from a script that reads both streams. */
+    if (json_array_size(refresh->rows) > 0) {
         output_json_only(&refresh->cli->output, json_incref(refresh->rows));
     }
     return result;

@@ -4,6 +4,7 @@
 #include "base/clock.h"
 #include "base/explain.h"
 #include "crypto/pki/pki.h"
+#include "hsm/directory_credential.h"
 #include "hsm/formats.h"
 #include "node/access/access.h"
 #include "node/access/revoked.h"
@@ -237,6 +238,16 @@ static void fill_times(const struct directory_client *client, const struct clien
     }
 }
 
+static bool is_refresher(const struct directory *directory, const struct directory_client *client)
+{
+    for (unsigned i = 0; i < directory->issuer_count; i++) {
+        if (directory_issuer_has_refresher(&directory->issuers[i], client->id)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static enum qh_err fill_list(struct request *request)
 {
     const struct directory *directory = view_directory(request->node->view);
@@ -251,6 +262,7 @@ static enum qh_err fill_list(struct request *request)
         err = access_add_client(directory, &directory->clients[i], list);
         if (err == QH_OK) {
             fill_times(&directory->clients[i], &times[i], now_unix_s, list->clients[i]);
+            list->clients[i]->refresher = is_refresher(directory, &directory->clients[i]);
         }
     }
     return err == QH_OK ? revoked_list(directory, list) : err;
