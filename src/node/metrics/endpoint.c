@@ -66,17 +66,17 @@ static struct admission judge(const struct endpoint *endpoint,
                                "The node is locked and does not know who may monitor: unlock "
                                "it, or ask at its local address (metrics.local).\n"};
     } else if (client == NULL) {
-        admission = (struct admission){
-            MHD_HTTP_FORBIDDEN, "This client is not enrolled any more: enroll one with quadhsm "
-                                "client enroll NAME --monitor.\n"};
+        admission = (struct admission){MHD_HTTP_FORBIDDEN,
+                                       "This client is not enrolled any more: enroll one with "
+                                       "quadhsm client enroll NAME --monitor --out DIR.\n"};
     } else if (!client->monitor) {
-        admission = (struct admission){
-            MHD_HTTP_FORBIDDEN, "This client may not monitor: enroll one for it with quadhsm "
-                                "client enroll NAME --monitor.\n"};
+        admission = (struct admission){MHD_HTTP_FORBIDDEN,
+                                       "This client may not monitor: enroll one for it with "
+                                       "quadhsm client enroll NAME --monitor --out DIR.\n"};
     } else if (directory->monitor_off) {
-        admission = (struct admission){
-            MHD_HTTP_FORBIDDEN, "The security officer has switched the monitor role off: quadhsm "
-                                "cluster monitor on switches it on again.\n"};
+        admission = (struct admission){MHD_HTTP_FORBIDDEN,
+                                       "The security officer has switched the monitor role off: "
+                                       "quadhsm cluster monitor on switches it on again.\n"};
     }
     return admission;
 }
