@@ -136,13 +136,12 @@ static QH_RESULT compare_counters(const struct replica *replica, const char *pat
     if (lack == NULL) {
         return QH_OK;
     }
-    log_error(
-        "node cannot start: its data directory is older than the node: %s dir=%s counters=%s; "
-        "bring the newest directory back, or let the node join under a new id with `quadhsm node "
-        "replace`; if the other voters are no majority, first run `quadhsm cluster recover` on one "
-        "of them; if no other node has the data, run it here, and what came after this copy is "
-        "lost",
-        lack, replica->dir, path);
+    log_error("node cannot start: its data directory is older than the node: %s dir=%s "
+              "counters=%s; bring the newest directory back, or let the node join under a new id "
+              "with `quadhsm node replace NAME`; if the other voters are no majority, first run "
+              "`quadhsm cluster recover` on one of them; if no other node has the data, run it "
+              "here, and what came after this copy is lost",
+              lack, replica->dir, path);
     return QH_EROLLEDBACK;
 }
 

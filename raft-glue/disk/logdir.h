@@ -76,7 +76,7 @@ enum qh_err logdir_refuse(const struct logdir *logdir, enum qh_err err, const ch
                           const char *problem, const char *remedy);
 #define LOGDIR_REJOIN                                                                              \
     "do not start this node on it: move its data away, and let the node join under a new id with " \
-    "`quadhsm node replace`; if the other voters are no majority, as in a pair, first run "        \
+    "`quadhsm node replace NAME`; if the other voters are no majority, as in a pair, first run "   \
     "`quadhsm cluster recover` on one of them; if there is no other data node, restore a backup"
 
 /* Read a file of the directory, and log errors.

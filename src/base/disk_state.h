@@ -31,7 +31,7 @@ enum disk_space {
       "check the node's limits and sysctl fs.aio-max-nr")                                        \
     X(FAILING, "failing", "writes to its disk fail", "check the disk and the kernel's log")      \
     X(DAMAGED, "damaged", "its log on the disk is damaged, or lacks entries that it has stored", \
-      "check the disk, and replace the node with quadhsm node replace")
+      "check the disk, and replace the node with quadhsm node replace NAME")
 
 enum disk_fault {
 #define X(fault, name, problem, remedy) DISK_FAULT_##fault,

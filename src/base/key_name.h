@@ -22,8 +22,8 @@
 
 /* The refusal of a name that does not exist, as a format for the name. */
 #define KEY_NAME_ABSENT                                                                           \
-    "no key has the name %s: if it was destroyed, restore it with quadhsm trash restore or from " \
-    "a backup; otherwise make one with quadhsm key generate --name, or quadhsm key name"
+    "no key has the name %s: if it was destroyed, restore it with quadhsm trash restore NAME or " \
+    "from a backup; otherwise make one with quadhsm key generate NAME, or quadhsm key name KEY"
 
 /* The objects of one version. */
 enum key_name_part {

@@ -48,7 +48,7 @@ static void fail_lost(struct contact *contact)
     fail(contact, contact->host->ssh[0] != '\0'
                       ? "no contact over ssh: see the message above. If quadhsm-chaos is not found "
                         "there, install the package quadhsm-chaos, or write chaos: true in the "
-                        "deploy file and run `quadhsm deploy apply`"
+                        "deploy file and run `quadhsm deploy apply FILE`"
                       : "the agent died: run `quadhsm-chaos undo`");
 }
 

@@ -321,7 +321,7 @@ static QH_RESULT read_token(const char *path, struct secret *token)
     if (text[0] == '\0') {
         (void)fprintf(stderr,
                       "quadhsm-history: --token-file %s has no token: write there what `quadhsm "
-                      "credential add --token` prints\n",
+                      "credential add USER --token --role ROLE` prints\n",
                       path);
         return QH_ESYSTEM;
     }

@@ -11,8 +11,8 @@
 #include "wire/frame.h"
 #include "wire/kind.h"
 
-#define MAKE_SHARES "make shares with `quadhsm cluster unlock-shares`"
-#define OLDER_BACKUP "restore a backup from before the damage with `quadhsm backup restore`"
+#define MAKE_SHARES "make shares with `quadhsm cluster unlock-shares --need M --of N --out DIR`"
+#define OLDER_BACKUP "restore a backup from before the damage with `quadhsm backup restore FILE`"
 
 static const struct invariants_rule rules[BREACHES] = {
     [BREACH_NO_SETTINGS] = {INVARIANT_RESTORE, "the cluster would have no settings",
@@ -23,15 +23,14 @@ static const struct invariants_rule rules[BREACHES] = {
                              "cannot be restored",
                              OLDER_BACKUP},
     [BREACH_RECOVERY_KEY] = {INVARIANT_RESTORE,
-                             "no recovery secret belongs to this public key, so nothing would "
-                             "open a backup: make one with `quadhsm backup secret`",
+                             "no recovery secret belongs to this public key, so nothing would open "
+                             "a backup: make one with `quadhsm backup secret --out FILE`",
                              "no recovery secret belongs to the key that seals new backups",
-                             "run `quadhsm backup secret --replace`"},
-    [BREACH_NO_DATA_NODE] = {INVARIANT_UNLOCK,
-                             "no other node has the keys: join another hsm node first",
-                             "no member of the cluster has the keys",
-                             "make a backup while this node runs, and restore it with `quadhsm "
-                             "backup restore`"},
+                             "run `quadhsm backup secret --replace --out FILE`"},
+    [BREACH_NO_DATA_NODE] =
+        {INVARIANT_UNLOCK, "no other node has the keys: join another hsm node first",
+         "no member of the cluster has the keys",
+         "make a backup while this node runs, and restore it with `quadhsm backup restore FILE`"},
     [BREACH_ALL_NODES_NEED_SHARES] =
         {INVARIANT_UNLOCK,
          "all nodes would have unlock.method member, and without shares nobody could unlock them "
@@ -49,30 +48,31 @@ static const struct invariants_rule rules[BREACHES] = {
          "without shares, nobody could unlock the nodes after all of them were down: " MAKE_SHARES
          ", and keep them as long as members give the key",
          "members give each other the key, but there are no shares", MAKE_SHARES},
-    [BREACH_NO_OFFICER] = {INVARIANT_ADMINISTER,
-                           "it is the last security officer, and nobody could manage the cluster "
-                           "any more: add another one first, with `quadhsm user add --role so`",
-                           "nobody can log in as security officer",
-                           "set a password with the recovery secret: `quadhsm role reset`"},
+    [BREACH_NO_OFFICER] =
+        {INVARIANT_ADMINISTER,
+         "it is the last security officer, and nobody could manage the cluster any more: add "
+         "another one first, with `quadhsm user add NAME --role so`",
+         "nobody can log in as security officer",
+         "set a password with the recovery secret: `quadhsm role reset`"},
     [BREACH_TOO_FEW_APPROVERS] =
         {INVARIANT_ADMINISTER,
          "the policy would need more approvals than there are officers with a key of their own, so "
-         "nobody could fulfil it: first add an officer with `quadhsm user add --role so --key "
+         "nobody could fulfil it: first add an officer with `quadhsm user add NAME --role so --key "
          "FILE`, or let `quadhsm approval policy` ask for fewer",
          "the policy needs more approvals than there are officers with a key of their own",
-         "restore a backup that has enough officers with `quadhsm backup restore`"},
+         "restore a backup that has enough officers with `quadhsm backup restore FILE`"},
     [BREACH_NO_ADMINISTRATOR] = {INVARIANT_ADMINISTER,
                                  "it is the last administrator, and nobody could manage the "
                                  "cluster any more: enroll another one first",
                                  "no client is enrolled as an administrator",
-                                 "run `quadhsm client enroll NAME --admin --control SOCKET` on the "
-                                 "machine of a node"},
+                                 "run `quadhsm client enroll NAME --admin --control SOCKET --out "
+                                 "DIR` on the machine of a node"},
     [BREACH_WITNESS_MAJORITY] =
         {INVARIANT_QUORUM,
          "witnesses, which have no keys, would be a majority: first remove a witness with `quadhsm "
-         "node remove`, promote a replica, or join another hsm node and wait until it votes",
+         "node remove NAME`, promote a replica, or join another hsm node and wait until it votes",
          "witnesses are a majority, and can confirm a change that no other node has",
-         "remove a witness with `quadhsm node remove`, or join another hsm node"},
+         "remove a witness with `quadhsm node remove NAME`, or join another hsm node"},
 };
 
 const struct invariants_rule *invariants_rule(enum invariants_breach breach)

@@ -81,7 +81,7 @@ static const char *why_not(const struct object *key, enum object_use use, uint64
     CK_ULONG state;
 
     if (object_flag(key, CKA_QUADHSM_DISABLED)) {
-        return "the key is disabled: run quadhsm key enable";
+        return "the key is disabled: run quadhsm key enable KEY";
     }
     /* KMIP clients fetch keys that they never activate. A copy has the state of its key. */
     if (use == OBJECT_HAND_OUT || use == OBJECT_COPY ||

@@ -228,7 +228,7 @@ QH_RESULT named_may(const struct object *head, const struct object *key, enum ob
     }
     if (version < least) {
         *ret_why = explain_text("version %" PRIu64 " is too old, the minimum is %" PRIu64
-                                ": lower it with quadhsm key set %s --min-decrypt-version",
+                                ": lower it with quadhsm key set %s --min-decrypt-version N",
                                 version, least, named_full_name(head, name));
         return QH_EKEYUSE;
     }
@@ -236,7 +236,7 @@ QH_RESULT named_may(const struct object *head, const struct object *key, enum ob
         version < (least_new > 0 ? least_new : named_version(head))) {
         *ret_why = explain_text("version %" PRIu64 " was rotated, and only decrypts and verifies: "
                                 "use the newest version, or allow this one with quadhsm key set "
-                                "%s --min-encrypt-version",
+                                "%s --min-encrypt-version N",
                                 version, named_full_name(head, name));
         return QH_EKEYUSE;
     }

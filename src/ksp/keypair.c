@@ -339,8 +339,8 @@ enum cng_status ksp_finalize_key(uintptr_t provider, uintptr_t handle, uint32_t 
 static CNG_RESULT refuse_encryption(void)
 {
     return status_because(CNG_NOT_SUPPORTED,
-                          "the provider has no encrypted blobs; use `quadhsm key import` or "
-                          "`quadhsm key export`");
+                          "the provider has no encrypted blobs; use `quadhsm key import FILE` or "
+                          "`quadhsm key export KEY --out FILE`");
 }
 
 /* Find the key's name. Its base is NULL if there is none. */

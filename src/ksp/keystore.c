@@ -138,9 +138,9 @@ enum cng_status keystore_destroy(const char *label, const struct quadhsm_object 
     enum cng_status status = destroy_object(private);
 
     if (status == CNG_OK && destroy_public(label, private) != CNG_OK) {
-        notice_warning("the public half of the key \"%s\" is left; remove it with `quadhsm key "
-                       "destroy`",
-                       label);
+        notice_warning(
+            "the public half of the key \"%s\" is left; remove it with `quadhsm key destroy KEY`",
+            label);
     }
     return status;
 }
@@ -313,7 +313,7 @@ static void take_back(const char *label, const struct quadhsm_object *made)
 
     if (status != CNG_OK && status != CNG_BAD_KEYSET) {
         notice_warning("a new key \"%s\" was not finished, and is left; remove it with `quadhsm "
-                       "key destroy`",
+                       "key destroy KEY`",
                        label);
     }
 }

@@ -64,8 +64,8 @@ static const char monitor_off[] = "the security officer has switched the monitor
 static struct verdict not_enrolled(void)
 {
     return refused(QH_ENOTENROLLED, detail_mark(DETAIL_REASON_CLIENT,
-                                                "this client is not enrolled; an administrator "
-                                                "can enroll it: quadhsm client enroll"));
+                                                "this client is not enrolled; an administrator can "
+                                                "enroll it: quadhsm client enroll NAME --out DIR"));
 }
 
 /* Note the client in the request. Returns NULL if it is not enrolled. */
@@ -260,8 +260,8 @@ static struct verdict check_partition(struct request *request, const struct oper
         return refused(
             QH_EBUSY,
             detail_mark(DETAIL_REASON_PARTITION_RESTORING,
-                        "the partition's keys are still being restored: wait for `quadhsm "
-                        "backup restore-partition`, or repeat it if it has stopped"));
+                        "the partition's keys are still being restored: wait for `quadhsm backup "
+                        "restore-partition FILE PARTITION`, or repeat it if it has stopped"));
     }
     why = ticket_judge_staleness(request->node, partition);
     return why == NULL ? allowed() : refused(QH_ESTALE, why);

@@ -50,7 +50,7 @@ static const char usage[] =
     "usage: quadhsmd --config FILE [--check]\n"
     "\n"
     "Run a node of a Quadhsm cluster in the foreground; the log goes to stderr.\n"
-    "A new node waits for `quadhsm node init` or `quadhsm node join` on its control socket.\n"
+    "A new node waits for `quadhsm node init` or for `quadhsm node join` on its control socket.\n"
     "\n"
     "  --config FILE   the node's configuration (quadhsm.yaml(5))\n"
     "  --check         read the configuration, say what is wrong with it, and end\n"

@@ -428,8 +428,9 @@ CK_RV impl_C_Login(struct session *session, CK_USER_TYPE user, CK_UTF8CHAR_PTR p
     /* Without such a user, the colon may be a part of the role's own PIN. */
     rv = impl_C_LoginUser(session, user, pin, size, NULL, 0);
     if (rv == CKR_PIN_INCORRECT) {
-        reason_give("the text before the PIN's colon names no user, so this counts as a wrong PIN "
-                    "of the role; run `quadhsm user add` before further tries lock the role");
+        reason_give(
+            "the text before the PIN's colon names no user, so this counts as a wrong PIN of the "
+            "role; run `quadhsm user add NAME --role ROLE` before further tries lock the role");
     }
     return rv;
 }

@@ -440,8 +440,8 @@ static CKR_RESULT copy_list(CK_SLOT_ID *list, CK_ULONG *count)
     }
     if (present == 0) {
         reason_give("%s", client_refusal(module_client(),
-                                         "this client may use no partition; an "
-                                         "administrator can run `quadhsm client grant`"));
+                                         "this client may use no partition; an administrator can "
+                                         "run `quadhsm client grant NAME --partition P`"));
     }
     template_set_ulong(count, present);
     if (list != NULL && room < present) {

@@ -49,9 +49,9 @@ run officer partition delete web --force --yes
 # ---- after a planned reseal
 
 run reseal_by_hand alpha
-check_refused "restore-key says what an old backup needs" 1 "backup reseal --like" \
+check_refused "restore-key says what an old backup needs" 1 "backup reseal OLD --like" \
     officer backup restore-key first.qhbackup early --partition apps --recovery first.txt
-check_refused "so does restore-partition" 1 "backup reseal --like" \
+check_refused "so does restore-partition" 1 "backup reseal OLD --like" \
     officer backup restore-partition first.qhbackup web --recovery first.txt --yes
 check "the old backup gets the new secrets" convert first
 check "and no copy of them" prints_no . find like -type f ! -name resealed.qhbackup

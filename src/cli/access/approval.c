@@ -309,7 +309,7 @@ static void print_policy(const struct cli *cli, const Quadhsm__ApprovalPolicy *p
     }
     if (policy->officers <= policy->needed) {
         output_say(&cli->output, "if one officer leaves, nobody can approve anything: add another "
-                                 "officer with quadhsm user add");
+                                 "officer with quadhsm user add NAME --role so --key FILE");
     }
 }
 
@@ -390,7 +390,8 @@ static int run_policy(struct cli *cli)
 static int send_answer(struct cli *cli, Quadhsm__ApprovalSign *sign, const char *doing)
 {
     static const struct cli_advice advice[] = {
-        {QH_ECONFLICT, "if applications are using the approval, `quadhsm approval cancel` ends it"},
+        {QH_ECONFLICT,
+         "if applications are using the approval, `quadhsm approval cancel ID` ends it"},
         {QH_OK, NULL},
     };
     ANSWER_SCOPED Quadhsm__Response *response = NULL;
@@ -618,7 +619,7 @@ const struct command approval_commands[] = {
      run_refuse},
     {"approval", "cancel", "ID", 1, 1, "Cancel a request for approval.",
      "The security officer withdraws the request. Withdrawing that of another named\n"
-     "officer needs an approval itself, so use `quadhsm approval refuse` instead.",
+     "officer needs an approval itself, so use `quadhsm approval refuse ID --key FILE` instead.",
      "quadhsm approval cancel 3f2a90c1", socket_options, cli_so_options, run_cancel},
     {"approval", "ask", "KEY", 1, 1, "Ask for uses of a key that needs approvals.", ASK_TEXT,
      "quadhsm approval ask root --partition payments --uses 10 --within 12h", ask_options,

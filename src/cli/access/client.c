@@ -70,9 +70,8 @@ int client_enroll_into(struct cli *cli, const struct cli_request *request,
 {
     static const struct cli_advice advice[] = {
         {QH_EUNKNOWN, "run the same command again: it completes, or says what to do"},
-        {QH_EEXIST,
-         "if an interrupted run has enrolled it, run `quadhsm client revoke` for it, and "
-         "then this command again"},
+        {QH_EEXIST, "if an interrupted run has enrolled it, run `quadhsm client revoke NAME` for "
+                    "it, and then this command again"},
         {QH_OK, NULL},
     };
     struct credentials credentials = {0};
@@ -403,17 +402,17 @@ const struct command client_commands[] = {
     {"client", "renew", "NAME", 1, 1, "Renew a client's certificate after it has expired.",
      "Running clients renew their certificates automatically. Use this command for a client that\n"
      "was offline for too long. Run it on the machine of a node. It uses that node's control\n"
-     "socket. If the client's folder is lost, `quadhsm client enroll --control` makes a new "
-     "client.\n"
-     "The command also replaces a certificate that was issued by a clock that was ahead.",
+     "socket. If the client's folder is lost, `quadhsm client enroll NAME --control PATH --out\n"
+     "DIR` makes a new client. The command also replaces a certificate that was issued by a\n"
+     "clock that was ahead.",
      "quadhsm client renew shop --dir /etc/quadhsm", renew_options, node_socket_options,
      renewal_run_renew},
     {"client", "enroll", "NAME", 1, 1, "Give a new client a certificate.",
      "Makes a key and a certificate request on this machine. Writes ca.crt, client.crt,\n"
      "client.key and client.yaml, with the addresses of all nodes, to DIR. With --csr, the key\n"
-     "stays on the client's machine and DIR gets the other three files. `quadhsm client request`\n"
-     "makes such a request. An officer who has no administrator's client runs this command on the\n"
-     "machine of a node, with --admin and --control.",
+     "stays on the client's machine and DIR gets the other three files. `quadhsm client request\n"
+     "NAME --dir DIR --out FILE` makes such a request. An officer who has no administrator's\n"
+     "client runs this command on the machine of a node, with --admin and --control.",
      "quadhsm client enroll shop --partition payments --out shop", enroll_options, cli_so_options,
      run_enroll},
     {"client", "list", "", 0, 0, "List the enrolled clients.",
@@ -449,14 +448,15 @@ const struct command client_commands[] = {
     {"client", "deny", "NAME", 1, 1, "Withdraw a client's access to a partition or role.",
      "The affected logins end at once, including those of running applications. The command\n"
      "lists the nodes that have not received the change. To withdraw all access, use\n"
-     "`quadhsm client revoke`.\n\n"
+     "`quadhsm client revoke NAME`.\n\n"
      "The command refuses this for the last administrator's client that can log in as the\n"
      "partition's officer. A client without any partition stays enrolled.",
      "quadhsm client deny www1 --partition web --role co", deny_options, cli_so_options,
      access_run_deny},
     {"client", "request", "NAME", 1, 1, "Make a certificate request for a client.",
      "Runs on the client's machine, which needs no connection. An administrator gives the file to\n"
-     "`quadhsm client enroll` or `quadhsm client renew`. The key never leaves the folder.",
+     "`quadhsm client enroll NAME --csr FILE --out DIR`, or to the option --csr of\n"
+     "`quadhsm client renew`. The key never leaves the folder.",
      "quadhsm client request shop --dir /etc/quadhsm --out shop.csr", request_options, NULL,
      renewal_run_request},
     {.run = NULL},

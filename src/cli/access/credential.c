@@ -172,8 +172,10 @@ static json_t *describe_added(struct cli *cli, const Quadhsm__CredentialInfo *in
     json_t *json = credential_json(cli, info);
 
     if (info->kind != KIND(CLIENT) && info->n_gateways == 0) {
-        cli_notice(cli, "no gateway may act for %s yet: name one with `quadhsm user gateways`",
-                   info->user);
+        cli_notice(
+            cli,
+            "no gateway may act for %s yet: name one with `quadhsm user gateways NAME --role ROLE`",
+            info->user);
     }
     if (strchr(info->subject, '*') != NULL) {
         cli_notice(cli, "the subject is no pattern, so * matches only itself");

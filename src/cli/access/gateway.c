@@ -205,10 +205,10 @@ static int check_rights(struct cli *cli, struct quadhsm_token *token,
     if (status != EXIT_DONE || rights_draft_same(user.rights, wanted)) {
         return status;
     }
-    return output_fail(
-        &cli->output, QH_EEXIST,
-        "the user exists with other rights: take another name, or run `quadhsm rights set` first",
-        "adding the user %s", user.info->name);
+    return output_fail(&cli->output, QH_EEXIST,
+                       "the user exists with other rights: take another name, or run `quadhsm "
+                       "rights set USER --from FILE` first",
+                       "adding the user %s", user.info->name);
 }
 
 /* The user can exist from a run that has waited for an approval. Its gateways and rights are never
@@ -238,7 +238,7 @@ static int add_user(struct cli *cli, struct quadhsm_token *token, const void *ri
         if (user != NULL && !has_gateway(user, gateway)) {
             return output_fail(&cli->output, QH_EEXIST,
                                "the user exists with other gateways: take another name, or run "
-                               "`quadhsm user gateways` first",
+                               "`quadhsm user gateways NAME --role ROLE` first",
                                "adding the user %s", set.name);
         }
     }

@@ -79,7 +79,7 @@ void access_warn_revoked(const struct cli *cli, const char *name,
             if ((roles_at(info, k) & OFFICER_ROLE) != 0 && !has_other_admin(before, info, place)) {
                 cli_notice(cli,
                            "no administrator's client can set the PINs of %s%s any more: enroll "
-                           "one with --admin, or run `quadhsm client grant`",
+                           "one with --admin, or run `quadhsm client grant NAME --partition P`",
                            place != NULL ? "partition " : "every partition",
                            place != NULL ? place : "");
             }

@@ -289,8 +289,8 @@ static const struct option_spec remove_options[] = {OPT_PARTITION, OPT_PO_PIN, O
 
 const struct command issuer_commands[] = {
     {"issuer", "add", "NAME", 1, 1, "Add an issuer of JWTs to a partition.",
-     "`quadhsm credential add --issuer NAME` then lets one of its subjects log in. The\n"
-     "partition's officer runs this command.\n\n"
+     "`quadhsm credential add USER --issuer NAME --role ROLE` then lets one of its subjects log\n"
+     "in. The partition's officer runs this command.\n\n"
      "The refresher replaces the keys without a login or an approval, so it could log in as each\n"
      "of these users. It needs no other right: enroll it with --monitor.",
      "quadhsm issuer add ci --partition payments --url https://git.example --refresher keys1",

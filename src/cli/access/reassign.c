@@ -78,7 +78,7 @@ json_t *reassign_after_revoke(struct cli *cli, const char *name)
     if (!try_list(cli, &answer) || !was_revoked(answer->clients, name)) {
         output_say(&cli->output,
                    "its users have lost it; unless `quadhsm gateway revoked` lists them, give each "
-                   "one its gateways again with `quadhsm user gateways`");
+                   "one its gateways again with `quadhsm user gateways NAME --role ROLE`");
         return json_null();
     }
     say_waits(cli, answer->clients, name);
@@ -200,7 +200,7 @@ int reassign_run(struct cli *cli)
     }
     request.token = token;
     request.if_unsupported = "the node has an older version: upgrade it, or run `quadhsm user "
-                             "gateways` for each user";
+                             "gateways NAME --role ROLE` for each user";
     status = cli_ask(cli, request, CLI_RESULT(CLIENTS), "reassigning the users", &answer);
     if (status == EXIT_DONE) {
         say_decided(cli, answer->clients, reassign.decline);

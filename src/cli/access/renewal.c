@@ -35,7 +35,9 @@ static int write_request(struct cli *cli, const struct credentials *credentials)
     if (certificate != NULL && access(certificate, F_OK) == 0) {
         output_say(&cli->output, "next, on a node: quadhsm client renew %s --csr %s --dir %s.new",
                    name, out, name);
-        output_say(&cli->output, "a revoked or new client needs `quadhsm client enroll --csr`");
+        output_say(
+            &cli->output,
+            "a revoked or new client needs `quadhsm client enroll NAME --csr FILE --out DIR`");
         return EXIT_DONE;
     }
     output_say(&cli->output,

@@ -182,10 +182,11 @@ static int apply_revoke(struct cli *cli, struct edit *edit, const struct rights_
     int status;
 
     if (user->rights == NULL) {
-        return output_fail(&cli->output, QH_EREFUSED,
-                           "the user is unlimited, so it has no single rights: limit it with "
-                           "`quadhsm rights grant` or `quadhsm rights set`",
-                           "%s", doing);
+        return output_fail(
+            &cli->output, QH_EREFUSED,
+            "the user is unlimited, so it has no single rights: limit it with `quadhsm rights "
+            "grant USER USES PATTERN` or `quadhsm rights set USER --from FILE`",
+            "%s", doing);
     }
     status = begin_draft(cli, edit, user->rights);
     if (status != EXIT_DONE) {

@@ -9,7 +9,7 @@
 #define RIGHTS_ASK_OPT_FORCE OPT_FLAG("force", "take a pattern that seems to be a mistake")
 #define RIGHTS_ASK_OPTIONS                                                                      \
     OPT_MANY("allow", "USES:PATTERN",                                                           \
-             "limit the user to these rights: see `quadhsm rights grant`"),                     \
+             "limit the user to these rights: see `quadhsm rights grant --help`"),              \
         OPT_TEXT("folder", "FOLDER", "limit the user to this folder, which gets its new keys"), \
         RIGHTS_ASK_OPT_FORCE
 

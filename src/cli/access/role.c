@@ -171,7 +171,7 @@ static void say_overlap(const struct cli *cli, uint32_t overlap_s)
         strftime(text, sizeof(text), "%Y-%m-%d %H:%M:%S", &parts) > 0) {
         output_say(&cli->output,
                    "the old PIN and its logins stay valid until %s; `quadhsm role passwd "
-                   "--end-overlap` ends them earlier",
+                   "--end-overlap --role ROLE` ends them earlier",
                    text);
     }
 }
@@ -437,8 +437,8 @@ static int say_reset(const struct cli *cli, const Quadhsm__Response *answer)
     (void)output_result(&cli->output, json,
                         "the officers shared no password, and now have this one; it logs "
                         "in without --user, and the named officers are unchanged");
-    output_say(&cli->output, "restore their logins with `quadhsm user reset`, then remove it "
-                             "again with `quadhsm user remove --role so`");
+    output_say(&cli->output, "restore their logins with `quadhsm user reset NAME --role ROLE`, "
+                             "then remove it again with `quadhsm user remove --role so`");
     return EXIT_DONE;
 }
 
@@ -537,7 +537,7 @@ const struct command role_commands[] = {
      "The recovery secret of backups takes the place of the old password. The command runs on the\n"
      "machine of an unlocked node, and asks that node on its control socket. If the officers have\n"
      "only named logins, it adds a shared password. If no administrator's client is left either,\n"
-     "`quadhsm client enroll --admin --control` makes one there.",
+     "`quadhsm client enroll NAME --admin --control PATH --out DIR` makes one there.",
      "quadhsm role reset --recovery recovery.txt", reset_options, node_socket_options, run_reset},
     {.run = NULL},
 };

@@ -271,7 +271,7 @@ static int run_add(struct cli *cli)
     if (cli_given(cli, "key") || cli_given(cli, "new-password-file")) {
         return output_misuse(&cli->output,
                              "a program's user has no password and no key: add a credential with "
-                             "`quadhsm credential add`");
+                             "`quadhsm credential add USER --role ROLE`");
     }
     return set_program(cli, false, rights);
 }
@@ -305,8 +305,8 @@ static void warn_of_policy(struct cli *cli, const char *name)
     if (policy != NULL && policy->needed > 0 && policy->officers == policy->needed + 1) {
         cli_notice(cli,
                    "if %s is an officer whose key no other has, approvals will need all %u "
-                   "officers who remain, and one more "
-                   "lost key ends them for good: add another officer with `quadhsm user add`",
+                   "officers who remain, and one more lost key ends them for good: add another "
+                   "officer with `quadhsm user add NAME --role ROLE`",
                    name, (unsigned)policy->needed);
     }
 }

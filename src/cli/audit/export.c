@@ -273,8 +273,9 @@ static int export_local(struct cli *cli, const struct audit_filter *filter, stru
     int status;
 
     if (filter->chooses) {
-        return output_misuse(&cli->output, "--control takes no filter: export all events, and give "
-                                           "the filter to `quadhsm audit verify`");
+        return output_misuse(&cli->output,
+                             "--control takes no filter: export all events, and give the filter to "
+                             "`quadhsm audit verify FILE --public-key AUDITKEY`");
     }
     status = node_socket_open(cli);
     if (status == EXIT_DONE) {

@@ -50,9 +50,10 @@ void audit_resealed_notice(const struct output *output, const struct audit_check
     char time[OUTPUT_TIME_ROOM];
 
     if (trail->reseal_event > 0 && since_unix_ms < trail->reseal_unix_ms) {
-        output_aside(output, "quadhsm: ",
-                     "the trail began anew with the reseal of %s: for earlier events and uses, "
-                     "run `quadhsm audit verify` with a filter on an earlier export",
-                     output_time(trail->reseal_unix_ms / 1000, TIME_MINUTE, time));
+        output_aside(
+            output, "quadhsm: ",
+            "the trail began anew with the reseal of %s: for earlier events and uses, run `quadhsm "
+            "audit verify FILE --public-key AUDITKEY` with a filter on an earlier export",
+            output_time(trail->reseal_unix_ms / 1000, TIME_MINUTE, time));
     }
 }

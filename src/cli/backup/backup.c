@@ -304,7 +304,7 @@ const struct command backup_commands[] = {
     {"backup", "contents", "FILE", 1, 1, "List the keys and versions in a backup.",
      "Needs the recovery secret, and no cluster. Each version has a row, with its state at the\n"
      "time of the backup. With --json there is an element for each object. Destroyed keys are\n"
-     "left out. Only `quadhsm backup verify` proves who made the file.",
+     "left out. Only `quadhsm backup verify FILE` proves who made the file.",
      "quadhsm backup contents monday.qhbackup --recovery recovery.txt", backup_contents_options,
      NULL, backup_contents_run},
     {"backup", "reseal", "FILE", 1, 1, "Turn a backup into one with a new master key.",

@@ -488,12 +488,11 @@ static int find_partition(struct restoring *restoring)
                            "keys return only to their own partition: give its present name",
                            "partition %s of the backup is now called %s", name, renamed);
     }
-    return restoring->partition != NULL
-               ? EXIT_DONE
-               : output_fail(
-                     &cli->output, QH_ENOTFOUND,
-                     "\n`quadhsm backup verify --recovery FILE` lists the partitions in the backup",
-                     "partition %s in the backup", name);
+    return restoring->partition != NULL ? EXIT_DONE
+                                        : output_fail(&cli->output, QH_ENOTFOUND,
+                                                      "\n`quadhsm backup verify FILE --recovery "
+                                                      "FILE` lists the partitions in the backup",
+                                                      "partition %s in the backup", name);
 }
 
 /* Only the cluster that made the backup can open its records. */
@@ -507,7 +506,7 @@ static int check_cluster(const struct restoring *restoring)
     }
     return output_fail(&restoring->cli->output, QH_EREFUSED,
                        "single partitions and keys can be restored only into the cluster that made "
-                       "the backup: recreate that cluster with `quadhsm backup restore`",
+                       "the backup: recreate that cluster with `quadhsm backup restore FILE`",
                        "%s is of another cluster, %s", input->path, head->cluster_name);
 }
 
@@ -742,7 +741,7 @@ static int say_key(struct restoring *restoring)
                            : restoring->plan.folder_advice[0] != '\0'
                                ? restoring->plan.folder_advice
                                : "the backup has no such key outside its trash: see `quadhsm "
-                                 "backup contents`, or use an older backup",
+                                 "backup contents FILE`, or use an older backup",
                            "restoring key %s", restoring->key);
     }
     (void)output_result(
@@ -769,7 +768,7 @@ int backup_part_key(struct cli *cli)
             &cli->output, QH_ENOTFOUND,
             "the partition of this name is another one than in the backup, and a "
             "key returns only to its own: bring that back with `quadhsm trash restore-partition "
-            "--name`, or delete the new one and restore the partition",
+            "NAME --name NEW`, or delete the new one and restore the partition",
             "restoring key %s", restoring.key);
     }
     status = status == EXIT_DONE ? log_in(&restoring) : status;

@@ -74,7 +74,7 @@ static int read_hosts(struct resealing *resealing)
     if (status == EXIT_DONE && resealing->hosts->count > 0 && !resealing->job.wish.stolen) {
         return output_misuse(&cli->output,
                              "--stolen-host needs --stolen. To ban a host that had no master key, "
-                             "run `quadhsm cluster stolen --add`");
+                             "run `quadhsm cluster stolen --add NAME`");
     }
     resealing->job.wish.hosts = resealing->hosts;
     return status;
@@ -168,16 +168,17 @@ static void say_done(const struct resealing *resealing, const char *folder)
                reseal_made(resealing->job.reseal)->record_count,
                cli_json_field_text(resealing->result, "recovery_key"));
     if (resealing->job.wish.like != NULL) {
-        output_say(output, "next: give this file and the secret of --like-recovery to `quadhsm "
-                           "backup restore-key` or `quadhsm backup restore-partition`");
+        output_say(
+            output,
+            "next: give this file and the secret of --like-recovery to `quadhsm backup restore-key "
+            "FILE KEY --partition P` or `quadhsm backup restore-partition FILE PARTITION`");
         return;
     }
     say_secrets(output, &resealing->job);
-    output_say(
-        output,
-        "next: restore it with `quadhsm backup restore`, join the other nodes, and run `quadhsm "
-        "cluster freeze --off`. Then hand the secrets to their keepers, and delete their files. "
-        "Keep the old recovery secret for older backups");
+    output_say(output,
+               "next: restore it with `quadhsm backup restore FILE`, join the other nodes, and run "
+               "`quadhsm cluster freeze --off`. Then hand the secrets to their keepers, and delete "
+               "their files. Keep the old recovery secret for older backups");
 }
 
 static void say_backup(const struct output *output, const char *lead,

@@ -129,9 +129,8 @@ const struct command node_commands[] = {
      "gone. Refuses if the other voters that answer are no majority, or if witnesses would be one.",
      "quadhsm node demote gamma", yes_options, cli_so_options, placement_run_demote},
     {"node", "drain", "NAME", 1, 1, "Send clients and leadership elsewhere, for maintenance.",
-     "Stays in force when the node is stopped and started, until `quadhsm node undrain`. If no "
-     "other\n"
-     "node can serve clients, the drained one does.\n\n"
+     "Stays in force when the node is stopped and started, until `quadhsm node undrain NAME`. If\n"
+     "no other node can serve clients, the drained one does.\n\n"
      "With --move-vote, a pair makes changes while the node is stopped. New keys then rest on one\n"
      "disk. The option needs the same approval as `quadhsm node demote`.",
      "quadhsm node drain gamma", drain_options, cli_so_options, members_run_drain},
@@ -377,7 +376,7 @@ const struct command cluster_commands[] = {
      "Makes N shares, any M of which unlock any node that belongs to the cluster now or later. "
      "The\n"
      "cluster has no copy of them. After all nodes were down, M people unlock one of them with\n"
-     "`quadhsm node unlock --share`.\n\n"
+     "`quadhsm node unlock --share FILE`.\n\n"
      "After an approval by officers or an interruption, run the command a second time with\n"
      "--again.",
      "quadhsm cluster unlock-shares --need 2 --of 3 --out shares", shares_options, cli_so_options,
@@ -425,8 +424,8 @@ const struct command cluster_commands[] = {
      "quadhsm cluster stolen --add gamma=192.0.2.3", stolen_options, cli_so_options,
      cluster_run_stolen},
     {"cluster", "removed", "", 0, 0, "List what officers have removed.",
-     "`quadhsm deploy apply` does not add these nodes, officers, partitions, clients and grants\n"
-     "again. The list has the last 600 entries, the oldest first.",
+     "`quadhsm deploy apply FILE` does not add these nodes, officers, partitions, clients and\n"
+     "grants again. The list has the last 600 entries, the oldest first.",
      "quadhsm cluster removed", NULL, cli_client_options, cluster_run_removed},
     {"cluster", "limits", "", 0, 0, "Show the limits of the cluster, or change them.",
      "Only a change needs the security officer's login. A lower limit of the audit trail drops its "

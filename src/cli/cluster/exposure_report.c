@@ -294,12 +294,13 @@ static const struct section {
 } sections[] = {
     {"credentials", next_credential, credential_columns,
      "Credentials: the thief has the access keys, and may have seen the tokens. Replace each with\n"
-     "`quadhsm credential add --replace ID`, or run `quadhsm credential remove ID`."},
+     "`quadhsm credential add USER --role ROLE --replace ID`, or run\n"
+     "`quadhsm credential remove ID`."},
     {"pins", next_pin, pin_columns,
      "PINs and passwords: the thief can guess them without a limit. Give the clients the new "
      "ca.crt,\n"
-     "then run `quadhsm role passwd` or `quadhsm user passwd`. A previous PIN ends with its "
-     "overlap."},
+     "then run `quadhsm role passwd --role ROLE` or `quadhsm user passwd NAME --role ROLE`. A\n"
+     "previous PIN ends with its overlap."},
     {"names", next_name, name_columns,
      "Names: run `quadhsm key rotate NAME` unless the newest version is safe. The next list also "
      "has\n"

@@ -185,8 +185,8 @@ static void print_state(const struct cli *cli, const Quadhsm__NodeState *state)
     if (state->waits_for[0] != '\0') {
         output_say(&cli->output, "waiting: %s", state->waits_for);
     } else if (state->readiness == QUADHSM__READINESS__READINESS_UNINITIALIZED) {
-        output_say(&cli->output,
-                   "next: `quadhsm node init` makes a new cluster, `quadhsm node join` joins one");
+        output_say(&cli->output, "next: `quadhsm node init --cluster NAME --admin NAME` makes a "
+                                 "new cluster, `quadhsm node join --token-file FILE` joins one");
     } else if (state->readiness == QUADHSM__READINESS__READINESS_LOCKED &&
                node_kind_has_master_key(wire_kind(&state->base))) {
         output_say(&cli->output, strcmp(state->unlock, "member") == 0

@@ -173,12 +173,11 @@ int placement_follow_drain(struct cli *cli, const char *doing, const char *name,
     if (status == EXIT_DONE && node != NULL && node_kind_votes(node->kind) != votes) {
         error_set_reason(DETAIL_REASON_UPGRADE_NEEDED);
         return output_fail(&cli->output, QH_EUNSUPPORTED,
-                           votes
-                               ? "it serves clients again, but a node with an older build has not "
-                                 "given its vote back: run `quadhsm node promote`"
-                               : "it is drained, but a node with an older build has ignored "
-                                 "--move-vote: run `quadhsm node demote` now, and `quadhsm node "
-                                 "promote` after the maintenance",
+                           votes ? "it serves clients again, but a node with an older build has "
+                                   "not given its vote back: run `quadhsm node promote NAME`"
+                                 : "it is drained, but a node with an older build has ignored "
+                                   "--move-vote: run `quadhsm node demote NAME` now, and `quadhsm "
+                                   "node promote NAME` after the maintenance",
                            "%s %s", doing, name);
     }
     return status == EXIT_DONE ? await_vote(cli, doing, name, votes, view) : status;

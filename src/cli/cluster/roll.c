@@ -310,7 +310,7 @@ int cluster_run_roll(struct cli *cli)
     }
     if (!pods_have_account()) {
         return output_misuse(&cli->output, "this is no pod of Kubernetes: run `helm upgrade`, or "
-                                           "`quadhsm deploy restart` for hosts");
+                                           "`quadhsm deploy restart FILE` for hosts");
     }
     while (clock_monotonic_ms() - since_ms < timeout_ms) {
         if (survey(&roll, true) != QH_OK) {

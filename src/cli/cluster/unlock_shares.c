@@ -36,8 +36,9 @@ static void print_state(const struct cli *cli, const Quadhsm__UnlockState *state
         output_say(&cli->output, "shares   set %s: %u of %u unlock a node", id, state->needed,
                    state->shares);
     } else {
-        output_say(&cli->output,
-                   "shares   none: `quadhsm cluster unlock-shares --need M --of N` makes them");
+        output_say(
+            &cli->output,
+            "shares   none: `quadhsm cluster unlock-shares --need M --of N --out DIR` makes them");
     }
     output_say(&cli->output, "members  %s",
                state->members ? "give the key to restarted nodes whose unlock.method is member"

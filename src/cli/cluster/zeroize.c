@@ -262,7 +262,7 @@ static bool is_doomed(const struct keyref_set *set, const struct keyref_object *
 
 static const char head_advice[] =
     "the name object stays, because another name of this spelling has the same object id. It has "
-    "no key, and `quadhsm key destroy` or `quadhsm trash purge` removes it";
+    "no key, and `quadhsm key destroy KEY` or `quadhsm trash purge KEY` removes it";
 
 /* Take the mark from name objects whose id is also that of one which stays. */
 static bool spare_shared_heads(struct keyref_set *set)
@@ -506,11 +506,10 @@ static int find_partition(struct cli *cli, const char *name, uint8_t ret_id[PART
     }
     if (response->partitions->n_partitions != 1 ||
         response->partitions->partitions[0]->partition.len != PARTITION_ID_SIZE) {
-        return output_fail(
-            &cli->output, QH_ENOTFOUND,
-            "\n`quadhsm partition list` names them, and `quadhsm trash purge-partition` "
-            "removes a deleted one",
-            "partition %s", name);
+        return output_fail(&cli->output, QH_ENOTFOUND,
+                           "\n`quadhsm partition list` names them, and `quadhsm trash "
+                           "purge-partition NAME` removes a deleted one",
+                           "partition %s", name);
     }
     memcpy(ret_id, response->partitions->partitions[0]->partition.data, PARTITION_ID_SIZE);
     return EXIT_DONE;

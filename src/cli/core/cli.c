@@ -219,7 +219,7 @@ int cli_open_token(struct cli *cli, struct quadhsm_token **ret_token)
 
         (void)snprintf(detail, sizeof(detail),
                        "%s\nit may not exist, which `quadhsm partition list` shows, or the client "
-                       "needs `quadhsm client grant`",
+                       "needs `quadhsm client grant NAME --partition P`",
                        quadhsm_error_detail());
         return cli_refuse(cli, QH_ENOTFOUND, detail, "opening partition \"%s\"", name);
     }

@@ -93,9 +93,10 @@ static int find_only_partition(struct cli *cli)
     if (count == 0) {
         return cli_refuse(
             cli, QH_ENOTFOUND,
-            client_refusal(cli->handle,
-                           "this client may use no partition; make one with `quadhsm partition "
-                           "create`, or give access with `quadhsm client grant`"),
+            client_refusal(
+                cli->handle,
+                "this client may use no partition; make one with `quadhsm partition create NAME`, "
+                "or give access with `quadhsm client grant NAME --partition P`"),
             "looking for this client's partition");
     }
     if (count > 1) {

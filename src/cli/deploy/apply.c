@@ -12,7 +12,8 @@
 static void note_missing(const char *path, struct deploy_plan *plan)
 {
     if (path != NULL && access(path, R_OK) != 0) {
-        NOTE(plan, "%s cannot be read: put that file there before `quadhsm deploy apply`", path);
+        NOTE(plan, "%s cannot be read: put that file there before `quadhsm deploy apply FILE`",
+             path);
     }
 }
 
@@ -33,7 +34,7 @@ static void plan_offline(struct deploy *deploy)
     deploy_plan_make(&deploy->goal, &deploy->world, plan);
     deploy_backups_observe(deploy);
     if (deploy->world.local.stamp_problem[0] != '\0') {
-        NOTE(plan, "backups: %s; correct that before `quadhsm deploy apply`",
+        NOTE(plan, "backups: %s; correct that before `quadhsm deploy apply FILE`",
              deploy->world.local.stamp_problem);
     }
     for (unsigned i = 0; i < config->officer_count; i++) {

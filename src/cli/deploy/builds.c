@@ -152,7 +152,7 @@ static bool refuse_too_old(const struct deploy_plan *plan, const char *version, 
         deploy_builds_format(world, version), restores ? "backup" : "cluster", needed_format(world),
         plan->goal->back ? "the way back is closed. Stay with the newer build, or "
                            "restore the backup from before the upgrade with `quadhsm "
-                           "deploy restore --packages`, which loses all later changes"
+                           "deploy restore FILE --packages DIR`, which loses all later changes"
         : restores       ? "name newer packages with --packages, or take an earlier backup"
                          : "name the packages of the other nodes with --packages, or as "
                            "packages: in the file");
@@ -257,7 +257,7 @@ void deploy_builds_note_way_back(struct deploy_plan *plan)
     const char *keep = deploy_builds_holds(plan) ? "Only builds after 3531b0ce can hold the format"
                        : deploy_world_select(world, has_marker) != 0
                            ? "But a host has the marker hold-format, which may hold it"
-                           : "`quadhsm deploy upgrade --hold` keeps it open";
+                           : "`quadhsm deploy upgrade FILE --hold` keeps it open";
 
     if (will_be_held(plan)) {
         NOTE(plan, "the way back stays open, because an upgrade leaves the format held "

@@ -374,7 +374,7 @@ static void plan_unlocking(struct deploy_plan *plan)
     if (has_shares && config->shares.out != NULL &&
         (policy->needed != config->shares.need || policy->shares != config->shares.of)) {
         NOTE(plan, "the cluster has another number of shares than the file says: correct the file, "
-                   "or run `quadhsm cluster unlock-shares --replace`");
+                   "or run `quadhsm cluster unlock-shares --replace --need M --of N --out DIR`");
     } else if (!has_shares && config->shares.out == NULL && wanted) {
         CONFLICT(plan, "nobody could unlock the nodes of the method member after all were down; "
                        "add shares: to the file");
@@ -412,7 +412,7 @@ static void plan_officers(struct deploy_plan *plan)
             if (strcmp(hash, plan->world->local.officer_keys[i]) != 0) {
                 NOTE(plan,
                      "the officer %s has another key than the file says, and keeps it: correct the "
-                     "file, or run `quadhsm user reset`",
+                     "file, or run `quadhsm user reset NAME --role ROLE`",
                      name);
             }
         }

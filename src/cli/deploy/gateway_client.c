@@ -141,8 +141,8 @@ static int revoke_client(struct deploy *deploy, const struct deploy_step *step)
     if (status == EXIT_DONE && deploy_world_client(&deploy->world, name, true) == NULL) {
         return deploy_fail(
             deploy, EXIT_FAILED,
-            "run this command again, then see `quadhsm user list`, and run `quadhsm user gateways` "
-            "for each user",
+            "run this command again, then see `quadhsm user list`, and run `quadhsm user gateways "
+            "NAME --role ROLE` for each user",
             "%s is revoked, but a node of an older version may have forgotten its users", name);
     }
     return status;

@@ -88,9 +88,9 @@ static void plan_revocation(const struct gateway *gateway, struct deploy_plan *p
         if (node->forgets_users && node_kind_serves(node->kind) && !node->former &&
             node->state == HOST_READY) {
             CONFLICT(plan,
-                     "%s: node %s is too old to remember its users; run `quadhsm deploy upgrade` "
-                     "first. Or run `quadhsm client revoke %s`, this command, and `quadhsm user "
-                     "gateways` for each user",
+                     "%s: node %s is too old to remember its users; run `quadhsm deploy upgrade "
+                     "FILE` first. Or run `quadhsm client revoke %s`, this command, and `quadhsm "
+                     "user gateways NAME --role ROLE` for each user",
                      gateway->name, node->node, gateway->name);
             return;
         }
@@ -196,7 +196,7 @@ static bool plan_gateway(const struct gateway *gateway, struct deploy_plan *plan
     if (seen->version[0] == '\0') {
         deploy_plan_add(plan, STEP_GATEWAY_INSTALL, gateway->index);
     } else if (seen->compared != 0) {
-        NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
+        NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade FILE` changes that",
              name, seen->version, plan->world->version);
     }
     if (fault != NULL) {

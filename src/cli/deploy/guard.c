@@ -140,7 +140,7 @@ static bool enrolls_with_roles(const struct subject *s)
            deploy_world_allows(s->world, FEATURE_ENROLL_ROLES) ||
            refuse(s,
                   "%s: would have all roles for a moment, because a node runs an older build; "
-                  "first run `quadhsm deploy upgrade`" FORMATS_IF_HELD,
+                  "first run `quadhsm deploy upgrade FILE`" FORMATS_IF_HELD,
                   s->host != NULL ? s->host->name : s->plan->config->clients[s->index].name);
 }
 
@@ -149,7 +149,7 @@ static bool enrolls_with_roles(const struct subject *s)
 static bool is_member(const struct subject *s)
 {
     return !s->seen->former ||
-           refuse(s, "%s is no node of the cluster: `quadhsm deploy plan` says what to do",
+           refuse(s, "%s is no node of the cluster: `quadhsm deploy plan FILE` says what to do",
                   s->host->name);
 }
 
@@ -219,7 +219,7 @@ static bool can_be_spared(const struct subject *s)
     }
     return refuse(s,
                   "%s is not restarted, because %s: start or undrain those, or rebuild them with "
-                  "`quadhsm deploy replace`",
+                  "`quadhsm deploy replace FILE HOST`",
                   s->host->name, obstacle);
 }
 
@@ -243,7 +243,7 @@ static bool is_agreed(const struct subject *s)
     return s->step->kind == STEP_RECOVER
                ? refuse(s, "the survivors have changed meanwhile, so no node was stopped: run the "
                            "same command again")
-               : refuse(s, "%s has stopped working meanwhile: see `quadhsm deploy status`",
+               : refuse(s, "%s has stopped working meanwhile: see `quadhsm deploy status FILE`",
                         s->host->name);
 }
 
@@ -375,8 +375,9 @@ static bool may_be_wiped(const struct subject *s)
             s->host->name, ahead,
             s->world->job.stage < STAGE_RESTORED
                 ? "the same command makes a new backup"
-                : "run `quadhsm backup create --control` there, and then `quadhsm zeroize node`. "
-                  "`quadhsm backup reseal --like` later gives its keys back");
+                : "run `quadhsm backup create FILE --control PATH` there, and then `quadhsm "
+                  "zeroize node`. "
+                  "`quadhsm backup reseal OLD --like PRESENT --out DIR` later gives its keys back");
     }
     return obstacle == NULL || refuse(s, "%s is not wiped, because %s", s->host->name, obstacle);
 }
@@ -400,10 +401,11 @@ static bool keys_are_safe(const struct subject *s)
         safe = world->cluster.quorum && world->cluster.facts.generation > world->job.generation &&
                world->cluster.facts.master_key.reseals > world->job.reseals && has_custody(world);
     }
-    return (safe && world->holds_job) || refuse(s,
-                                                "%s is not wiped, because the resealed keys are "
-                                                "not known to be safe: see `quadhsm deploy status`",
-                                                s->host->name);
+    return (safe && world->holds_job) ||
+           refuse(s,
+                  "%s is not wiped, because the resealed keys are not known to be safe: see "
+                  "`quadhsm deploy status FILE`",
+                  s->host->name);
 }
 
 static bool may_thaw(const struct subject *s)

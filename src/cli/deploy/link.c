@@ -111,7 +111,7 @@ int deploy_change(struct deploy *deploy, struct cli_request request, const char 
 {
     int status = deploy_link_end(deploy, deploy_link_open(deploy, true), NULL, doing);
 
-    request.if_unsupported = "a node runs an older build: first run `quadhsm deploy upgrade`";
+    request.if_unsupported = "a node runs an older build: first run `quadhsm deploy upgrade FILE`";
     return status == EXIT_DONE ? deploy_ask(deploy, request, CLI_ANY_RESULT, doing, NULL) : status;
 }
 

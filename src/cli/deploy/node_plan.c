@@ -66,12 +66,12 @@ static void plan_package(struct deploy_plan *plan, unsigned index)
              "the file",
              name, seen->version, plan->world->version);
     } else if (seen->compared < 0) {
-        NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade` changes that",
+        NOTE(plan, "%s has %s, and the packages are %s: `quadhsm deploy upgrade FILE` changes that",
              name, seen->version, plan->world->version);
         deploy_builds_note_way_back(plan);
     } else if (seen->former_build && deploy_seen_member(seen)) {
         NOTE(plan,
-             "%s still runs the build from before %s was installed: `quadhsm deploy upgrade` "
+             "%s still runs the build from before %s was installed: `quadhsm deploy upgrade FILE` "
              "restarts it",
              name, seen->version);
     }

@@ -175,7 +175,7 @@ static int ask_token(struct deploy *deploy, unsigned index, struct secret **ret_
         !deploy_world_allows(&deploy->world, FEATURE_REPLICAS)) {
         return deploy_fail(
             deploy, EXIT_FAILED,
-            "a node runs an older build: first run `quadhsm deploy upgrade`" FORMATS_IF_HELD,
+            "a node runs an older build: first run `quadhsm deploy upgrade FILE`" FORMATS_IF_HELD,
             "%s cannot join as a replica", host->name);
     }
     if (deploy->world.cluster.answered && !order.replaces &&

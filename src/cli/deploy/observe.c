@@ -88,7 +88,8 @@ static int read_job(struct deploy *deploy, struct deploy_copy *copies)
         }
     }
     if (world->holds_job && newest.counter > deploy->counter) {
-        return deploy_fail(deploy, EXIT_FAILED, "let that run end, and see `quadhsm deploy status`",
+        return deploy_fail(deploy, EXIT_FAILED,
+                           "let that run end, and see `quadhsm deploy status FILE`",
                            "another run of `quadhsm deploy` has taken the hosts over");
     }
     deploy->counter = number_max(deploy->counter, newest.counter);

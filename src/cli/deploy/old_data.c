@@ -189,12 +189,13 @@ static json_t *make_report(const struct deploy_host *host, const struct lineage 
     text_add(&text, "The old data of %s ", host->name);
     lacking = say_verdict(lineage, folder, printed + length + (printed[length] != '\0'), &text);
     if (!json_is_false(lacking) && node_kind_has_master_key(host->kind)) {
-        text_add(&text, "To get keys back, make a backup of this data, and run `quadhsm backup "
-                        "restore-key`; see \"Old data\" in the guide to deploy.\n");
+        text_add(&text,
+                 "To get keys back, make a backup of this data, and run `quadhsm backup "
+                 "restore-key FILE KEY --partition P`; see \"Old data\" in the guide to deploy.\n");
     }
     text_add(&text,
-             "It is in %s. Shred it when you no longer need it, because `quadhsm zeroize key` does "
-             "not reach it.",
+             "It is in %s. Shred it when you no longer need it, because `quadhsm zeroize key KEY` "
+             "does not reach it.",
              folder);
     return json_pack("{s:s, s:s, s:o, s:s}", "host", host->name, "folder", folder, "lacking",
                      lacking, "text", words);

@@ -41,7 +41,7 @@ static bool may_set(const struct rule *rule, const struct comparison *rules, boo
     }
     NOTE(plan,
          "partition %s cannot get its %s without its officer: let po run `quadhsm partition rules "
-         "--role po --%s %s`%s",
+         "NAME --role po --%s %s`%s",
          rules->name, deploy_rules_key(rule, key), rule->option,
          deploy_rules_value(rule, &rules->wanted, value),
          has_po ? "" : ", or apply again once po has a PIN");
@@ -136,7 +136,9 @@ void deploy_plan_partitions(struct deploy_plan *plan)
         }
         if (found != NULL && !has_officer(found) &&
             (bool)found->claimable != partition->claimable) {
-            NOTE(plan, "partition %s stays %sclaimable: set the PIN of po with `quadhsm role init`",
+            NOTE(plan,
+                 "partition %s stays %sclaimable: set the PIN of po with `quadhsm role init --role "
+                 "po`",
                  partition->name, partition->claimable ? "un" : "");
         }
         if (found == NULL && count++ == PARTITIONS_DEFAULT) {

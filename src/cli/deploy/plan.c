@@ -243,7 +243,7 @@ static void note_foreign(const char *name, const char *path, const struct deploy
     }
     NOTE(plan,
          "%s keeps its %s, which was written or changed by hand: %s. It gets no change until you "
-         "hand it over: %s%srun `quadhsm deploy plan` and `apply` with `--adopt %s`",
+         "hand it over: %s%srun `quadhsm deploy plan FILE` and `apply` with `--adopt %s`",
          name, path, list, edits->obstacle != NULL ? edits->obstacle : "",
          edits->obstacle != NULL ? ", then " : "", name);
 }

@@ -134,7 +134,7 @@ static void limit_to_goal(struct deploy_plan *plan, unsigned begin)
 
         if (plan->goal->kind != DEPLOY_APPLY && for_apply) {
             NOTE(plan, "the cluster also differs from the file in other ways, which this command "
-                       "leaves: see `quadhsm deploy plan`");
+                       "leaves: see `quadhsm deploy plan FILE`");
         } else if (obstacle != NULL) {
             NOTE(plan, "%s keeps its configuration for now, because %s",
                  deploy_step_place(plan->config, step), obstacle);
@@ -165,11 +165,11 @@ static bool choose_hosts(struct deploy_plan *plan, uint64_t nodes)
         if (world->cluster.quorum &&
             (!DEPLOY_HAS(nodes, i) || !deploy_seen_reached(seen) || hangs || of_job)) {
             plan->absent |= DEPLOY_HOST(i);
-            deploy_plan_pass_over(
-                plan, plan->config->hosts[i].name,
-                !DEPLOY_HAS(nodes, i) ? ""
-                : hangs ? "its node hangs: restart it, or rebuild it with `quadhsm deploy replace`"
-                        : seen->error);
+            deploy_plan_pass_over(plan, plan->config->hosts[i].name,
+                                  !DEPLOY_HAS(nodes, i) ? ""
+                                  : hangs ? "its node hangs: restart it, or rebuild it with "
+                                            "`quadhsm deploy replace FILE HOST`"
+                                          : seen->error);
         } else if (!rebuilt || seen->state != HOST_SILENT) {
             needed |= DEPLOY_HOST(i);
         }
@@ -179,7 +179,7 @@ static bool choose_hosts(struct deploy_plan *plan, uint64_t nodes)
     }
     if (plan->refusal_status == EXIT_UNREACHABLE && world->local.has_client) {
         CONFLICT(plan, "going on without a host needs a majority. Start and unlock the other "
-                       "nodes. If too few are left, see `quadhsm deploy recover`");
+                       "nodes. If too few are left, see `quadhsm deploy recover FILE`");
     }
     return false;
 }
@@ -211,8 +211,8 @@ static void check_client(struct deploy_plan *plan)
     } else if (plan->first == config->host_count && plan->world->local.has_client) {
         CONFLICT(plan,
                  "no host belongs to a cluster, but there is a client.yaml in %s/%s. If the "
-                 "cluster was lost, keep all files, and run `quadhsm deploy restore`. Otherwise "
-                 "move that folder away to make a new cluster",
+                 "cluster was lost, keep all files, and run `quadhsm deploy restore FILE`. "
+                 "Otherwise move that folder away to make a new cluster",
                  config->output, config->admin);
     } else if (plan->first == config->host_count && deploy_guard_is_busy(plan)) {
         CONFLICT(plan, "no new cluster is made on these hosts");
@@ -296,6 +296,6 @@ void deploy_plan_replace(struct deploy_plan *plan)
     } else {
         CONFLICT(plan, "no majority of the voters answers, and replacing needs one. Start and "
                        "unlock the nodes that you have. If too few are left, run `quadhsm deploy "
-                       "recover`, and if none is left, `quadhsm deploy restore`");
+                       "recover FILE`, and if none is left, `quadhsm deploy restore FILE`");
     }
 }

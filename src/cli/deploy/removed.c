@@ -21,15 +21,15 @@ static const struct {
     const char *list; /* ends the name of the file that release 3531b0ce has kept */
     const char *noun, *fate, *cure;
 } things[THING_COUNT] = {
-    [THING_NODE] = {"nodes", "node", "removed", "`quadhsm deploy replace` with its name"},
-    [THING_OFFICER] = {"officers", "officer", "removed", "`quadhsm user add`"},
+    [THING_NODE] = {"nodes", "node", "removed", "`quadhsm deploy replace FILE HOST`"},
+    [THING_OFFICER] = {"officers", "officer", "removed", "`quadhsm user add NAME --role ROLE`"},
     [THING_PARTITION] =
         {"partitions", "partition", "deleted",
-         "`quadhsm trash restore-partition` or `quadhsm backup restore-partition` for "
-         "its keys, or `quadhsm partition create` for an empty one"},
-    [THING_CLIENT] = {"clients", "client", "revoked", "`quadhsm client enroll`"},
-    [THING_GATEWAY] = {"gateways", "gateway", "revoked", "`quadhsm deploy replace` with its name"},
-    [THING_GRANT] = {"grants", "grant", "taken away", "`quadhsm client grant`"},
+         "`quadhsm trash restore-partition NAME` or `quadhsm backup restore-partition FILE "
+         "PARTITION` for its keys, or `quadhsm partition create NAME` for an empty one"},
+    [THING_CLIENT] = {"clients", "client", "revoked", "`quadhsm client enroll NAME --out DIR`"},
+    [THING_GATEWAY] = {"gateways", "gateway", "revoked", "`quadhsm deploy replace FILE HOST`"},
+    [THING_GRANT] = {"grants", "grant", "taken away", "`quadhsm client grant NAME --partition P`"},
 };
 
 /* The traces in the audit trail that show that the cluster has had a thing. */

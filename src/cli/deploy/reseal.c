@@ -163,7 +163,8 @@ static int confirm_beginning(struct deploy *deploy)
             ? "any named officer. The new shared password is only in that folder, unless you "
               "choose it with --new-password-file"
             : "any officer, with --continue");
-    SAY(deploy, "the way back: `quadhsm deploy reseal --abort`, until the first node is wiped");
+    SAY(deploy,
+        "the way back: `quadhsm deploy reseal FILE --abort`, until the first node is wiped");
     status = cli_confirm_word(deploy->cli, cluster,
                               "reseal the cluster %s, and wipe all its nodes one by one", cluster);
     status = status == EXIT_DONE ? deploy_recover_ask_shares(deploy) : status;
@@ -217,7 +218,7 @@ static void say_next(const struct deploy *deploy, const char *folder, bool has_v
     if (json_array_size(job->hosts) > 0 && deploy->world.cluster.answered &&
         !deploy_world_allows(&deploy->world, FEATURE_STOLEN_HOSTS)) {
         SAY(deploy, "next: the cluster's format cannot ban the stolen hosts yet. Upgrade all "
-                    "nodes" FORMATS_IF_HELD ". `quadhsm deploy apply` then bans them");
+                    "nodes" FORMATS_IF_HELD ". `quadhsm deploy apply FILE` then bans them");
     }
     if (job->theft != 0) {
         SAY(deploy, "next: replace what `quadhsm cluster exposure` lists%s",

@@ -211,7 +211,8 @@ static int go_back(struct deploy *deploy, const struct deploy_step *step)
     status = status == EXIT_DONE ? discard(deploy) : status;
     if (status == EXIT_DONE) {
         SAY(deploy, "the cluster keeps its master key, and is not frozen%s",
-            wiped ? ". If a node was wiped, rebuild it with `quadhsm deploy replace`" : "");
+            wiped ? ". If a node was wiped, rebuild it with `quadhsm deploy replace FILE HOST`"
+                  : "");
     }
     return status;
 }
@@ -275,7 +276,7 @@ static int back_up(struct deploy *deploy, const struct deploy_step *step)
         return status;
     }
     if (made.doubt != NULL && (!stranded || made.head.revision < job->revision)) {
-        return deploy_fail(deploy, EXIT_FAILED, "see `quadhsm deploy status`",
+        return deploy_fail(deploy, EXIT_FAILED, "see `quadhsm deploy status FILE`",
                            "no majority has confirmed that the backup has all changes");
     }
     job->revision = made.head.revision;
@@ -383,7 +384,7 @@ static int load_earlier(struct deploy *deploy, const char *path, const char *las
         output_say(&cli->output,
                    "warning: only the recovery secret %s opens " DEPLOY_RESEAL_BACKUP
                    " with the newer keys, so keep that too. If you lack it, first run `quadhsm "
-                   "backup secret --replace`",
+                   "backup secret --replace --out FILE`",
                    secret);
     }
     return check_officers(deploy, &ret_input->restored);

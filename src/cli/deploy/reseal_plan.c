@@ -82,7 +82,7 @@ static void check_configuration(const char *name, const struct deploy_edits *edi
 {
     if (edits->config == SEEN_CONFIG_FOREIGN) {
         CONFLICT(plan,
-                 "%s: its configuration was edited by hand; `quadhsm deploy plan` says how to "
+                 "%s: its configuration was edited by hand; `quadhsm deploy plan FILE` says how to "
                  "adopt it. Or reseal by hand",
                  name);
     } else if (edits->keeps_unlock || edits->kept.list[0] != '\0') {
@@ -111,12 +111,12 @@ static void check_data(struct deploy_plan *plan, unsigned index)
     } else if (seen->generation > old->generation) {
         CONFLICT(plan,
                  "%s: was recovered or restored later than the nodes that answer; see `quadhsm "
-                 "deploy status`",
+                 "deploy status FILE`",
                  name);
     } else if (!checked && seen->generation != 0 && seen->generation < old->generation) {
         CONFLICT(plan,
                  "%s: it was left out by a recovery or restore, and may have keys that the cluster "
-                 "lacks; %s `quadhsm deploy replace` for it",
+                 "lacks; %s `quadhsm deploy replace FILE HOST` for it",
                  name,
                  !plan->continues ? "first run"
                  : plan->world->job.stage < STAGE_RESTORED
@@ -141,11 +141,10 @@ static void check_build(struct deploy_plan *plan, unsigned index)
         const struct facts_node *other = deploy_world_node(plan->world, i);
 
         if (other != NULL && other->format > node->format && !deploy_builds_installs(plan, index)) {
-            CONFLICT(
-                plan,
-                "%s: runs an older build than %s, and could not join again; first run `quadhsm "
-                "deploy upgrade`, or name the newer packages with --packages",
-                node->name, other->name);
+            CONFLICT(plan,
+                     "%s: runs an older build than %s, and could not join again; first run "
+                     "`quadhsm deploy upgrade FILE`, or name the newer packages with --packages",
+                     node->name, other->name);
             return;
         }
     }
@@ -173,11 +172,12 @@ static void check_hosts(struct deploy_plan *plan)
                  "If it is stolen, name it with --stolen",
                  name);
         } else if (deploy_seen_answers(seen) && !seen->can_freeze) {
-            CONFLICT(
-                plan,
-                "%s: runs a build that cannot be resealed; first run `quadhsm deploy upgrade`%s",
-                name,
-                plan->goal->theft ? ", while a firewall keeps you from the stolen machine" : "");
+            CONFLICT(plan,
+                     "%s: runs a build that cannot be resealed; first run `quadhsm deploy upgrade "
+                     "FILE`%s",
+                     name,
+                     plan->goal->theft ? ", while a firewall keeps you from the stolen machine"
+                                       : "");
         } else {
             check_configuration(name, &seen->edits, plan);
             check_data(plan, i);
@@ -285,7 +285,7 @@ static void plan_majority(struct deploy_plan *plan)
                        "all nodes and clients");
     } else if (!only_stolen_are_missing(plan)) {
         CONFLICT(plan, "no majority of the voters answers. Start and unlock the nodes that you "
-                       "have. If too few are left, first run `quadhsm deploy recover`");
+                       "have. If too few are left, first run `quadhsm deploy recover FILE`");
     } else if (!deploy_plan_survivors(plan)) {
         NOTE(plan, "the recovery loses changes that only stolen nodes or a witness have");
     }
@@ -446,8 +446,8 @@ static bool choose_hosts(struct deploy_plan *plan)
                        "left: replace its ca.crt with /var/lib/quadhsm/tls/ca.crt of an old node");
     } else {
         CONFLICT(plan, "ssh reaches no node that serves: start and unlock the nodes, and see "
-                       "`quadhsm deploy status`. If all are lost, run `quadhsm backup reseal`, and "
-                       "then `quadhsm deploy restore`");
+                       "`quadhsm deploy status FILE`. If all are lost, run `quadhsm backup reseal "
+                       "FILE --out DIR`, and then `quadhsm deploy restore FILE`");
     }
     return false;
 }
@@ -571,7 +571,7 @@ static bool choose_reseal(struct deploy_plan *plan, uint64_t resealed)
     if (plan->repeats && !deploy_plan_covers(plan)) {
         deploy_plan_refuse(plan, EXIT_FAILED,
                            "reseal again with the new recovery secret. For a client, `quadhsm "
-                           "client revoke` is enough",
+                           "client revoke NAME` is enough",
                            "the last reseal has ended without some of these options");
     } else if (plan->repeats && deploy_plan_later_theft(plan) != NULL) {
         deploy_plan_refuse(plan, EXIT_FAILED, DEPLOY_LATER_THEFT(plan));
@@ -636,8 +636,8 @@ void deploy_plan_reseal(struct deploy_plan *plan)
         plan_following(plan, resealed);
     } else if (plan->continues && (answers || job->stage >= STAGE_THAWED)) {
         deploy_plan_refuse(plan, EXIT_UNREACHABLE,
-                           "mend that. If all such nodes are lost, run `quadhsm deploy restore` "
-                           "with the newest backup",
+                           "mend that. If all such nodes are lost, run `quadhsm deploy restore "
+                           "FILE` with the newest backup",
                            "ssh reaches no node of the resealed cluster");
     } else if (plan->continues && !deploy_plan_knows(plan, NEED_FOLDER)) {
         return;

@@ -36,7 +36,8 @@ static void check_backup(struct deploy_plan *plan)
             plan,
             "the administrator's ca.crt does not accept the backup's authority. If the backup is "
             "from before a reseal, it would bring the old master key back: take a later one, or "
-            "first convert it with `quadhsm backup reseal --like`, and reseal the result");
+            "first convert it with `quadhsm backup reseal OLD --like PRESENT --out DIR`, and "
+            "reseal the result");
     }
     if (!plan->goal->names_client && !world->local.has_client && world->backup.has_admin) {
         CONFLICT(plan,
@@ -48,9 +49,9 @@ static void check_backup(struct deploy_plan *plan)
                  config->admin, config->output, config->admin);
     }
     if (world->backup.lacks_stolen) {
-        NOTE(plan,
-             "the backup is from before a theft, so the thief may have its master key: first run "
-             "`quadhsm backup reseal --stolen`, or `quadhsm deploy reseal --exposed` afterwards");
+        NOTE(plan, "the backup is from before a theft, so the thief may have its master key: first "
+                   "run `quadhsm backup reseal FILE --stolen --out DIR`, or `quadhsm deploy reseal "
+                   "FILE --exposed` afterwards");
     }
     if (world->nodes[plan->first].unix_s != 0 &&
         world->nodes[plan->first].unix_s + 60 < world->backup.made_unix_s) {
@@ -59,10 +60,11 @@ static void check_backup(struct deploy_plan *plan)
     }
     for (unsigned i = 0; i < config->host_count; i++) {
         if (world->nodes[i].has_old_data && node_kind_has_master_key(config->hosts[i].kind)) {
-            CONFLICT(plan,
-                     "%s has data that was set aside, and may be newer than the backup: run "
-                     "`quadhsm deploy recover`, or move /var/lib/quadhsm/set-aside-* away there",
-                     config->hosts[i].name);
+            CONFLICT(
+                plan,
+                "%s has data that was set aside, and may be newer than the backup: run `quadhsm "
+                "deploy recover FILE`, or move /var/lib/quadhsm/set-aside-* away there",
+                config->hosts[i].name);
         }
         if (!deploy_seen_reached(&world->nodes[i])) {
             NOTE(plan, "ssh does not reach %s: make sure that no old node runs there",
@@ -80,8 +82,8 @@ static void plan_first(struct deploy_plan *plan)
     plan->edits[plan->first].unlock = deploy_first_unlock(host);
     if (!plan->world->local.has_client) {
         deploy_plan_add(plan, STEP_ADMIN, plan->first);
-        NOTE(plan,
-             "lost administrators stay valid: afterwards, run `quadhsm client revoke` for each");
+        NOTE(plan, "lost administrators stay valid: afterwards, run `quadhsm client revoke NAME` "
+                   "for each");
     }
     if (!plan->world->backup.members && deploy_wants_members(config) &&
         plan->goal->members == MEMBERS_ALLOWED) {
@@ -93,8 +95,9 @@ static void plan_first(struct deploy_plan *plan)
     if (host->unlock.method == CONFIG_UNLOCK_MEMBER) {
         deploy_plan_add(plan, STEP_REKEY, plan->first);
         plan->foreseen++;
-        NOTE(plan, "the unlock shares are those of the backup's time: if you lack them, make new "
-                   "ones afterwards with `quadhsm cluster unlock-shares --replace`");
+        NOTE(plan,
+             "the unlock shares are those of the backup's time: if you lack them, make new ones "
+             "afterwards with `quadhsm cluster unlock-shares --replace --need M --of N --out DIR`");
     }
     for (unsigned i = 0; i < config->gateway_count; i++) {
         NOTE(plan,
@@ -118,8 +121,8 @@ static void plan_beginning(struct deploy_plan *plan)
         (void)deploy_plan_check_reached(plan, UINT64_MAX);
     } else if (plan->world->cluster.facts.node_count > 0) {
         deploy_plan_refuse(plan, EXIT_FAILED,
-                           "keep its newer data with `quadhsm deploy recover`, or stop it. To "
-                           "practise, use `quadhsm backup drill`",
+                           "keep its newer data with `quadhsm deploy recover FILE`, or stop it. To "
+                           "practise, use `quadhsm backup drill FILE`",
                            "nothing is restored, because a node of the cluster still answers");
     } else if (plan->goal->source == NULL) {
         deploy_plan_refuse(plan, EXIT_USAGE, "",
@@ -145,8 +148,8 @@ static bool may_go_on(struct deploy_plan *plan)
         !DEPLOY_HAS(deploy_world_restored(world), plan->first) ||
         (plan->repeats && world->unix_s >= job->ended_unix_s + REPEAT_S)) {
         deploy_plan_refuse(plan, EXIT_FAILED,
-                           "it may be newer than the backup: see `quadhsm deploy status` and "
-                           "`quadhsm deploy recover`. To restore all the same, " MOVE_AWAY,
+                           "it may be newer than the backup: see `quadhsm deploy status FILE` and "
+                           "`quadhsm deploy recover FILE`. To restore all the same, " MOVE_AWAY,
                            "nothing is restored, because %s has the data of a cluster",
                            plan->config->hosts[plan->first].name);
         return false;

@@ -186,11 +186,11 @@ void deploy_plan_clients(struct deploy_plan *plan)
             (void)deploy_plan_enrolment(plan, STEP_CLIENT, i);
         } else if ((bool)found->admin != client->admin || (bool)found->monitor != client->monitor ||
                    (bool)found->gateway != client->gateway) {
-            NOTE(
-                plan,
-                "client %s is enrolled with other rights than the file says, and keeps them: "
-                "correct admin:, monitor: or gateway:, or run `quadhsm client revoke` and `enroll`",
-                client->name);
+            NOTE(plan,
+                 "client %s is enrolled with other rights than the file says, and keeps them: "
+                 "correct admin:, monitor: or gateway:, or run `quadhsm client revoke NAME` and "
+                 "`enroll`",
+                 client->name);
         } else if (!client->monitor) {
             deploy_plan_rights(plan, AT_CLUSTER, i);
         }

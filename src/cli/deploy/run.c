@@ -314,9 +314,10 @@ static int take_steps(struct deploy *deploy, bool fresh)
             count++;
         }
         if (is_done(deploy, step) && ((type->traits & RUNS_LAST) != 0 || plan->unasked)) {
-            return deploy_fail(
-                deploy, EXIT_FAILED, "see `quadhsm deploy status`", "%s needs this step again: %s",
-                deploy_step_place(deploy->config, step), deploy_step_text(plan, step, text));
+            return deploy_fail(deploy, EXIT_FAILED, "see `quadhsm deploy status FILE`",
+                               "%s needs this step again: %s",
+                               deploy_step_place(deploy->config, step),
+                               deploy_step_text(plan, step, text));
         }
         if (waits && (type->traits & RUNS_GATE) != 0) {
             break;
@@ -403,7 +404,7 @@ static int run_pass(struct deploy *deploy, bool fresh, uint32_t wait_s, bool *aw
     if (*awaited) {
         return deploy->goal.kind == DEPLOY_APPLY
                    ? EXIT_DONE
-                   : deploy_fail(deploy, EXIT_FAILED, "see `quadhsm deploy status`",
+                   : deploy_fail(deploy, EXIT_FAILED, "see `quadhsm deploy status FILE`",
                                  "the cluster has no majority");
     }
     *awaited = true;
@@ -468,7 +469,7 @@ int deploy_abort(struct deploy *deploy)
     return output_result(
         &deploy->cli->output, json_pack("{s:i}", "changed", (int)deploy->plan.continues),
         deploy->plan.continues
-            ? "the %s is ended, and the hosts stay as they are: see `quadhsm deploy plan`"
+            ? "the %s is ended, and the hosts stay as they are: see `quadhsm deploy plan FILE`"
             : "no %s is unfinished, so nothing was changed",
         kind);
 }

@@ -64,7 +64,7 @@ static void print_hosts(const struct deploy *deploy, const struct deploy_seen *s
         table_cell(&table, seen[i].state == HOST_READY ? STYLE_GOOD : STYLE_WARN, "%s",
                    health(&seen[i]));
         if (seen[i].former) {
-            table_cell(&table, STYLE_BAD, "no node of the cluster: see `quadhsm deploy plan`");
+            table_cell(&table, STYLE_BAD, "no node of the cluster: see `quadhsm deploy plan FILE`");
             continue;
         }
         table_cell(&table, STYLE_PLAIN, "%s%s", seen[i].leading ? "leads" : "",
@@ -187,7 +187,7 @@ static bool find_revoked(struct deploy *deploy)
         const char *name = deploy->config->gateways[i].host.name;
         const char *fault =
             seen->has_data && deploy_world_client(&deploy->world, name, false) == NULL
-                ? "is no client of the cluster: see `quadhsm deploy plan`"
+                ? "is no client of the cluster: see `quadhsm deploy plan FILE`"
             : deploy_world_users_wait(&deploy->world, name)
                 ? "lacks its users: see `quadhsm gateway revoked`"
                 : NULL;

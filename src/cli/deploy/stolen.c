@@ -284,7 +284,7 @@ int deploy_stolen_leave_out(struct deploy *deploy, bool *ret_changed)
         return output_fail(
             &deploy->cli->output, QH_EREFUSED,
             "all its hsm hosts are stolen: add new ones, with new names. If no node is left, run "
-            "`quadhsm backup reseal`, and then `quadhsm deploy restore`",
+            "`quadhsm backup reseal FILE --out DIR`, and then `quadhsm deploy restore FILE`",
             "reading the cluster's description");
     }
     return avoid(deploy);

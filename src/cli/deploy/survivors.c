@@ -153,15 +153,15 @@ static void check_majority(struct deploy_plan *plan)
 
     if (has_majority(plan)) {
         CONFLICT(plan,
-                 "the cluster has a majority, %u of %u voters: rebuild lost hosts with "
-                 "`quadhsm deploy replace`",
+                 "the cluster has a majority, %u of %u voters: rebuild lost hosts with `quadhsm "
+                 "deploy replace FILE HOST`",
                  plan->world->cluster.answering, plan->world->cluster.voters);
     }
     for (unsigned i = 0; plan->conflicts.count == 0 && i < config->host_count; i++) {
         if (answers(&plan->world->nodes[i]) && !plan->world->nodes[i].alone) {
             CONFLICT(plan,
                      "%s hears a majority: unlock the nodes if they are locked, and see `quadhsm "
-                     "deploy status`",
+                     "deploy status FILE`",
                      config->hosts[i].name);
         }
     }
@@ -232,7 +232,7 @@ static void plan_old_data(struct deploy_plan *plan)
     }
     if (plan->count == 0) {
         CONFLICT(plan, "ssh reaches no kept host that has keys: correct --keep. If all such hosts "
-                       "are lost, run `quadhsm deploy restore`");
+                       "are lost, run `quadhsm deploy restore FILE`");
     }
 }
 
@@ -251,7 +251,7 @@ static void plan_recovery(const struct deploy_seen *seen, unsigned best, struct 
     if (host->unlock.method == CONFIG_UNLOCK_FILE && can_rekey(seen)) {
         deploy_plan_add(plan, STEP_KEY_FILE, best);
         NOTE(plan, "if the shares are lost, make new ones afterwards with `quadhsm cluster "
-                   "unlock-shares --replace`");
+                   "unlock-shares --replace --need M --of N --out DIR`");
     } else if (seen->survivor.key_lost) {
         CONFLICT(plan,
                  "%s would not start again, because its key file is missing or was changed: put "

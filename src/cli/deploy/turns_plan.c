@@ -81,10 +81,10 @@ static bool check_nodes(struct deploy_plan *plan)
         }
         deploy_plan_pass_over(plan, name, seen->error);
         if (deploy_seen_reached(seen) && !deploy_seen_member(seen) && !deploy_guard_is_busy(plan)) {
-            deploy_plan_refuse(plan, EXIT_FAILED, "add it with `quadhsm deploy apply`",
+            deploy_plan_refuse(plan, EXIT_FAILED, "add it with `quadhsm deploy apply FILE`",
                                "%s is not a node of the cluster yet", name);
         } else if (seen->former && !deploy_guard_is_busy(plan)) {
-            deploy_plan_refuse(plan, EXIT_FAILED, "`quadhsm deploy plan` says what to do",
+            deploy_plan_refuse(plan, EXIT_FAILED, "`quadhsm deploy plan FILE` says what to do",
                                "%s is no node of the cluster", name);
         }
     }

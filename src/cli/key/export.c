@@ -151,8 +151,9 @@ static int check_options(struct cli *cli, uint64_t *ret_hash)
     bool wrapping_key = cli_given(cli, "wrapping-key");
 
     if (public == options_flag(&cli->options, "wrapped")) {
-        return output_misuse(&cli->output, "give --wrapped, because keys leave wrapped or not at "
-                                           "all, or use `quadhsm key public` for the public key");
+        return output_misuse(&cli->output,
+                             "give --wrapped, because keys leave wrapped or not at all, or use "
+                             "`quadhsm key public KEY` for the public key");
     }
     if (public && (wrapping_key || cli_given(cli, "oaep-hash"))) {
         return output_misuse(&cli->output,

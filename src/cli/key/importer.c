@@ -152,7 +152,7 @@ int importer_check_transport(const struct importer *importer, uint64_t key_type)
     if (options_flag(&importer->cli->options, "transport") && key_type != CKK_AES) {
         return output_misuse(&importer->cli->output,
                              "--transport is for one AES key: leave it out, or make an RSA pair "
-                             "with `quadhsm key wrapping-key`");
+                             "with `quadhsm key wrapping-key --out FILE`");
     }
     return EXIT_DONE;
 }

@@ -349,7 +349,7 @@ static const struct option_spec generate_options[] = {
     KEYDERIVE_OPT,
     OPT_FLAG("extractable", "allow the key to leave the cluster wrapped"),
     OPT_FLAG("hand-out", "programs may fetch this secret key, by KMIP with its label as Name"),
-    OPT_FLAG("approval", "officers must approve each use: see quadhsm approval ask"),
+    OPT_FLAG("approval", "officers must approve each use: see quadhsm approval ask KEY"),
     OPT_END,
 };
 #define AUDITOR_OPTION \
@@ -425,9 +425,8 @@ const struct command key_commands[] = {
      "with\n\n"
      "  openssl dgst -sha256 -verify PUBLIC.pem -signature SIG FILE\n"
      "  openssl pkeyutl -verify -rawin -pubin -inkey PUBLIC.pem -sigfile SIG -in FILE\n\n"
-     "`quadhsm key public` writes PUBLIC.pem. A secret key makes an HMAC or a CMAC. Ed448 signs "
-     "at\n"
-     "most 64 MiB, and ML-DSA and SLH-DSA 1 MiB.\n\n" USE_FILES_TEXT,
+     "`quadhsm key public KEY` writes PUBLIC.pem. A secret key makes an HMAC or a CMAC. Ed448\n"
+     "signs at most 64 MiB, and ML-DSA and SLH-DSA 1 MiB.\n\n" USE_FILES_TEXT,
      "quadhsm key sign signing --in release.tar --out release.sig", use_sign_options,
      common_options, use_run_sign},
     {"key", "verify", "KEY", 1, 1, "Verify a signature.",
@@ -455,13 +454,12 @@ const struct command key_commands[] = {
      use_run_decrypt},
     {"key", "request", "KEY", 1, 1, "Make a certificate request or a self-signed certificate.",
      "Writes PEM. The subject is in UTF-8, and may also have the form \"O = Example, CN = www\".\n"
-     "TLS clients compare a host name only with --san. `quadhsm key import` stores the "
-     "certificate\n"
-     "beside the key.",
+     "TLS clients compare a host name only with --san. `quadhsm key import FILE` stores the\n"
+     "certificate beside the key.",
      "quadhsm key request site --subject /CN=www.example.com --san www.example.com",
      use_request_options, common_options, use_run_request},
     {"key", "destroy", "KEY", 1, 1, "Destroy a key, both halves of it.",
-     "`quadhsm trash restore` restores the key within the period of `quadhsm trash keep`.\n"
+     "`quadhsm trash restore KEY` restores the key within the period of `quadhsm trash keep`.\n"
      "Otherwise only a backup can restore it. Asks first, unless --yes is given.\n\n"
      "The command refuses a name that means several keys. The key's certificate stays, and\n"
      "the command says how to remove it. The name of a key with versions means all of them,\n"
@@ -520,7 +518,7 @@ const struct command key_commands[] = {
      "quadhsm key restrict signing --partition payments", destroy_options, common_options,
      keyrestrict_run},
     {"key", "tag", "KEY", 1, 1, "Set or remove tags of a key.",
-     "`quadhsm key show` shows the tags. A new version gets those of the last one.",
+     "`quadhsm key show KEY` shows the tags. A new version gets those of the last one.",
      "quadhsm key tag data --set owner=billing", keystate_tag_options, common_options,
      keystate_run_tag},
     {"key", "import", "FILE", 0, 1, "Import a key and its certificates from a file.",
@@ -551,7 +549,7 @@ const struct command key_commands[] = {
      "quadhsm key import server.pem --partition payments --label server", keyimport_options,
      cli_co_options, keyimport_run},
     {"key", "export", "KEY", 1, 1, "Export a key, wrapped by another key.",
-     "`quadhsm key public` writes the public key of a pair. With --wrapped, writes the key\n"
+     "`quadhsm key public KEY` writes the public key of a pair. With --wrapped, writes the key\n"
      "itself, if its CKA_EXTRACTABLE and the partition's rules allow it. An RSA wrapping key\n"
      "uses CKM_RSA_AES_KEY_WRAP, and an AES key uses CKM_AES_KEY_WRAP_KWP (RFC 5649).\n\n"
      "A fixed key leaves only under a key of `quadhsm key trust`. Give that key's file or label.",

@@ -478,9 +478,8 @@ static void warn_of_certificates(const struct usekey *key)
 {
     for (size_t i = 0; i < key->found.count; i++) {
         if (attrlist_class_is(key->found.objects[i], CKO_CERTIFICATE)) {
-            cli_notice(key->cli,
-                       "a certificate with this label will not fit the new key: get another one "
-                       "with `quadhsm key request`");
+            cli_notice(key->cli, "a certificate with this label will not fit the new key: get "
+                                 "another one with `quadhsm key request KEY`");
         }
     }
 }

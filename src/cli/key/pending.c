@@ -146,7 +146,7 @@ static int choose_version(const struct usekey *key, uint64_t *ret_version)
     if (pending.count == 0) {
         return output_fail(&key->cli->output, QH_ENOTFOUND,
                            "no version is pending: `quadhsm key versions` shows the newest one, "
-                           "and `quadhsm key rotate --prepare` makes another",
+                           "and `quadhsm key rotate KEY --prepare` makes another",
                            "promoting %s", key->name);
     }
     *ret_version = version_of(pending.list[pending.count - 1]);

@@ -258,7 +258,7 @@ static int read_new_tags(struct cli *cli, struct tagging *tagging)
     return tagging->count > 0 || cli_given(cli, "remove")
                ? EXIT_DONE
                : output_misuse(&cli->output,
-                               "give --set or --remove; `quadhsm key show` shows the tags");
+                               "give --set or --remove; `quadhsm key show KEY` shows the tags");
 }
 
 static int write_tags(struct usekey *key, struct tagging *tagging)

@@ -34,8 +34,8 @@ static int fail(const struct unwrap *unwrap, int err, const char *detail)
 static int fail_wrapping_key(const struct unwrap *unwrap, int err)
 {
     return fail(unwrap, err,
-                "this key may not unwrap: `quadhsm key wrapping-key` makes an RSA key that may "
-                "unwrap, and `quadhsm key import --transport` an AES key");
+                "this key may not unwrap: `quadhsm key wrapping-key --out FILE` makes an RSA key "
+                "that may unwrap, and `quadhsm key import --transport` an AES key");
 }
 
 static void advise_on_form(const struct unwrap *unwrap, struct text *advice)

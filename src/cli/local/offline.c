@@ -108,10 +108,10 @@ void offline_warn_of_clock(const struct cli *cli, uint64_t behind_s)
 
 void offline_say_skips(const struct cli *cli)
 {
-    output_say(
-        &cli->output,
-        "the next rotation of each key with a name skips at least %u version numbers, and one more "
-        "for each period that its schedule has missed, because lost versions may have them. "
-        "`quadhsm backup restore-key` brings such versions back from a newer backup",
-        KEY_NAME_MARGIN);
+    output_say(&cli->output,
+               "the next rotation of each key with a name skips at least %u version numbers, and "
+               "one more for each period that its schedule has missed, because lost versions may "
+               "have them. `quadhsm backup restore-key FILE KEY --partition P` brings such "
+               "versions back from a newer backup",
+               KEY_NAME_MARGIN);
 }

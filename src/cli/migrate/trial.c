@@ -34,7 +34,7 @@ static const char *why_kept(const struct trial *trial)
     if (source_flag(source, trial->key, CKA_WRAP_WITH_TRUSTED, false) ||
         source_has(source, trial->key, CKA_QUADHSM_PURPOSE)) {
         return "only a trusted key may wrap it: wrap it with one there, and use `quadhsm key "
-               "import --wrapped`";
+               "import --wrapped FILE`";
     }
     switch (trial->refusal) {
     case CKR_OK:
@@ -55,7 +55,7 @@ static const char *why_kept(const struct trial *trial)
     case CKR_KEY_FUNCTION_NOT_PERMITTED:
         return "the other token forbids its export: check its state there, and the token's rules";
     case CKR_FUNCTION_REJECTED:
-        return "rejected there: if exports need approvals, use `quadhsm key export`";
+        return "rejected there: if exports need approvals, use `quadhsm key export KEY --out FILE`";
     default:
         return explain_text("the other token refuses each way to wrap it (CK_RV 0x%lx): check its "
                             "policies, and that this user owns the key",

@@ -456,6 +456,7 @@ const char *keyinfo_explain_extractable(const struct quadhsm_object *object, boo
         return NULL;
     }
     return quadhsm_object_flag(object, CKA_EXTRACTABLE) == wanted ? NULL
-           : wanted ? "the existing key is not extractable, and stays so"
-                    : "the existing key is extractable; to change that, run `quadhsm key restrict`";
+           : wanted
+               ? "the existing key is not extractable, and stays so"
+               : "the existing key is extractable; to change that, run `quadhsm key restrict KEY`";
 }

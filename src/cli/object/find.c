@@ -361,9 +361,9 @@ int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *
     if (found->count > 0 && attrlist_class_is(found->objects[0], CKO_DATA) &&
         attribute_bytes(found->objects[0], CKA_QUADHSM_NAME).size > 0 &&
         memcmp(ref.id, found->objects[0]->id, QUADHSM_OBJECT_ID_SIZE) != 0) {
-        detail =
-            "the newest version of this name is destroyed: make the next one with `quadhsm key "
-            "rotate`, restore it with `quadhsm trash restore`, or name an older one as NAME:vN";
+        detail = "the newest version of this name is destroyed: make the next one with `quadhsm "
+                 "key rotate KEY`, restore it with `quadhsm trash restore KEY`, or name an older "
+                 "one as NAME:vN";
     } else if (found->count > 0) {
         keyinfo_of(found->objects[0], &info);
         detail = explain_text("this name matches an object of the type \"%s\", but no key that the "

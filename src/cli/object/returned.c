@@ -176,11 +176,11 @@ static void say_headless(const struct returned *returned, const struct output *o
 
     for (void *at = json_object_iter(returned->headless); at != NULL && count++ < RETURNED_SAID_MAX;
          at = json_object_iter_next(returned->headless, at)) {
-        output_say(
-            output,
-            "%s lacks its newest version %lld, so it does not encrypt or sign: bring that "
-            "back with `quadhsm trash restore` or from a newer backup, or run `quadhsm key rotate`",
-            json_object_iter_key(at), json_integer_value(json_object_iter_value(at)));
+        output_say(output,
+                   "%s lacks its newest version %lld, so it does not encrypt or sign: bring that "
+                   "back with `quadhsm trash restore KEY` or from a newer backup, or run `quadhsm "
+                   "key rotate KEY`",
+                   json_object_iter_key(at), json_integer_value(json_object_iter_value(at)));
     }
 }
 
@@ -215,8 +215,9 @@ void returned_say(const struct returned *returned, const struct output *output)
                    returned->unusable_count);
     }
     if (returned->has_version) {
-        output_say(output,
-                   "if you have run `quadhsm key restrict` on the name meanwhile, repeat that now");
+        output_say(
+            output,
+            "if you have run `quadhsm key restrict KEY` on the name meanwhile, repeat that now");
     }
     say_pending(returned, output);
     say_headless(returned, output);

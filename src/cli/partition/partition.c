@@ -95,8 +95,9 @@ static void say_returning(const struct cli *cli, const Quadhsm__PartitionInfo *i
             &cli->output,
             "the keys of %s are still being restored, and none can be used until all are back%s",
             info->name,
-            info->incomplete ? ": repeat `quadhsm backup restore-partition` if it has stopped"
-                             : "");
+            info->incomplete
+                ? ": repeat `quadhsm backup restore-partition FILE PARTITION` if it has stopped"
+                : "");
     }
 }
 
@@ -436,7 +437,7 @@ const struct command partition_policy_command = {
     "Set a partition's policy on export, staleness and legacy keys.",
     POLICY_TEXT "\n"
                 "Settings that you do not give stay unchanged.",
-    "quadhsm partition policy payments --max-staleness 10m",
+    "quadhsm partition rules payments --max-staleness 10m",
     partition_policy_options,
     cli_so_options,
     partition_policy_run};
@@ -444,7 +445,7 @@ const struct command partition_policy_command = {
 const struct command partition_commands[] = {
     {"partition", "create", "NAME", 1, 1, "Make a partition.",
      "A partition has keys and roles of its own. NAME has 1 to 32 characters.\n\n"
-     "A claimable partition is claimed with `quadhsm partition reset` or C_InitToken.\n"
+     "A claimable partition is claimed with `quadhsm partition reset NAME` or C_InitToken.\n"
      "`quadhsm partition rules` explains the other options.",
      "quadhsm partition create payments", create_options, cli_so_options, run_create},
     {"partition", "list", "", 0, 0, "List the partitions.",
@@ -454,8 +455,8 @@ const struct command partition_commands[] = {
     {"partition", "show", "NAME", 0, 1, "Show a partition and the state of its roles.", NULL,
      "quadhsm partition show payments", show_options, cli_client_options, run_show},
     {"partition", "delete", "NAME", 1, 1, "Delete a partition and all its keys.",
-     "A partition that has keys is deleted only with --force. `quadhsm trash restore-partition`\n"
-     "restores it within the period of `quadhsm trash keep`. Otherwise only a backup can\n"
+     "A partition that has keys is deleted only with --force. `quadhsm trash restore-partition\n"
+     "NAME` restores it within the period of `quadhsm trash keep`. Otherwise only a backup can\n"
      "restore it.\n"
      "If there is no such period, the command says where copies remain.",
      "quadhsm partition delete payments", delete_options, cli_so_options, run_delete},

@@ -53,13 +53,13 @@ int partition_rules_check_applied(struct cli *cli, const Quadhsm__PartitionInfo 
     if (info->max_staleness_s != max_staleness_s) {
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "the node that answered runs an older build: upgrade all nodes, then "
-                           "run `quadhsm partition rules --max-staleness`",
+                           "run `quadhsm partition rules NAME --max-staleness TIME`",
                            "limiting the staleness of partition %s", info->name);
     }
     if (info->legacy != legacy) {
         return output_fail(&cli->output, QH_EUNSUPPORTED,
                            "the node that answered runs an older build: upgrade all nodes, then "
-                           "run `quadhsm partition rules --legacy`",
+                           "run `quadhsm partition rules NAME --legacy on|off`",
                            "changing the rule on old keys of partition %s", info->name);
     }
     return EXIT_DONE;

@@ -182,7 +182,8 @@ int backup_input_check_maker(struct cli *cli, struct backup_input *input,
                : output_fail(
                      &cli->output, QH_ESIGNATURE,
                      "this cluster did not make the backup, or made it before a reseal: use "
-                     "another backup, or convert this one with `quadhsm backup reseal --like`",
+                     "another backup, or convert this one with `quadhsm backup reseal OLD --like "
+                     "PRESENT --out DIR`",
                      "%s", name_of(input));
 }
 

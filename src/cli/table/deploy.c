@@ -103,7 +103,7 @@ const struct command deploy_commands[] = {
      "The first hsm host makes the cluster. The clients' folders appear in the folder that\n"
      "the file calls output. For a new cluster the command asks for the new password of\n"
      "the security officer. For an existing one it logs in like other commands, and asks\n"
-     "once. With chaos: true in the file, this command and `quadhsm deploy upgrade` also\n"
+     "once. With chaos: true in the file, this command and `quadhsm deploy upgrade FILE` also\n"
      "install quadhsm-chaos(1). A node whose role in the file has changed between hsm and\n"
      "replica is promoted or demoted, unless repair is on. Gateways are installed, enrolled\n"
      "and started one after the other. The approval policy comes last. A configuration that\n"
@@ -127,7 +127,8 @@ const struct command deploy_commands[] = {
      "or a witness have are lost. The same command goes on after an interruption.\n\n"
      "The command refuses while it sees a majority, or a running node that is not kept. You\n"
      "confirm by name that all other nodes are off or fenced. No node stops before the command\n"
-     "has checked its key file, or the shares. `quadhsm deploy replace` later rebuilds the rest.",
+     "has checked its key file, or the shares. `quadhsm deploy replace FILE HOST` later rebuilds\n"
+     "the rest.",
      "quadhsm deploy recover quad.yaml --keep west", recover_options, officer_options,
      deploy_run_recover},
     {"deploy", "restore", "FILE [BACKUP]", 1, 2, "Bring a lost cluster back on empty hosts.",

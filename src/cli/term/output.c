@@ -201,13 +201,13 @@ const char *output_hint(enum qh_err err)
         return "check ca, certificate and key of the client's configuration: they must come from "
                "this cluster, and must not have expired";
     case QH_ENOTENROLLED:
-        return "an administrator makes a certificate with `quadhsm client enroll`";
+        return "an administrator makes a certificate with `quadhsm client enroll NAME --out DIR`";
     case QH_EPINLOCKED:
-        return "unlock it with `quadhsm role unlock`: po unlocks co and cu, and the security "
-               "officer unlocks po";
+        return "unlock it with `quadhsm role unlock --role ROLE`: po unlocks co and cu, and the "
+               "security officer unlocks po";
     case QH_ENOPIN:
-        return "set its first PIN with `quadhsm role init`: the security officer does this for po, "
-               "and po for co and cu";
+        return "set its first PIN with `quadhsm role init --role ROLE`: the security officer does "
+               "this for po, and po for co and cu";
     case QH_EPINRANGE:
         return "PINs have 4 to 255 bytes; the security officer's password and passphrases 8 to 255";
     case QH_ENOQUORUM:
@@ -216,7 +216,8 @@ const char *output_hint(enum qh_err err)
     case QH_ELOCKED:
         return "type its passphrase: `quadhsm node unlock` on that node";
     case QH_EUNINITIALIZED:
-        return "`quadhsm node init` makes a new cluster, `quadhsm node join` joins one";
+        return "`quadhsm node init --cluster NAME --admin NAME` makes a new cluster, `quadhsm node "
+               "join --token-file FILE` joins one";
     case QH_ELIMIT:
         return "`quadhsm cluster limits` shows the limits that can be raised";
     case QH_EBUSY:

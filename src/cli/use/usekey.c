@@ -214,8 +214,8 @@ int usekey_public_info(const struct usekey *key, struct bytes *ret_der)
     *ret_der = attribute_bytes(object, CKA_PUBLIC_KEY_INFO);
     return ret_der->size > 0 ? EXIT_DONE
                              : usekey_fail(key, QH_ENOTFOUND,
-                                           "it was made without its CKA_PUBLIC_KEY_INFO; "
-                                           "import its public key with `quadhsm key import`");
+                                           "it was made without its CKA_PUBLIC_KEY_INFO; import "
+                                           "its public key with `quadhsm key import FILE`");
 }
 
 /* Applications can store a private key without its public half, and an object's id names only one

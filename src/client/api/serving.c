@@ -103,7 +103,8 @@ int serving_check(struct quadhsm *handle, const char *name, atomic_size_t *asked
     enum qh_err err;
 
     if (certificate_has_ended(handle)) {
-        error_set_detail("this client's certificate has ended: run quadhsm client renew");
+        error_set_detail(
+            "this client's certificate has ended: run quadhsm client renew NAME --dir DIR");
         return QUADHSM_ETLS;
     }
     err = call_briefly(handle, &request, false, &response);

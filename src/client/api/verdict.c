@@ -94,7 +94,8 @@ int verdict_refusal(const struct verdict *verdict)
     }
     error &= ~WAS_BUSY;
     if (error == QUADHSM_EKEYUSE && !reason_is_given()) {
-        reason_give("a node has refused this use of the key; see its state with quadhsm key show");
+        reason_give(
+            "a node has refused this use of the key; see its state with quadhsm key show KEY");
     }
     return error;
 }

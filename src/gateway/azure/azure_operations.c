@@ -145,7 +145,7 @@ static void run_metadata(struct proxy_call *call)
         return;
     }
     if (key.disabled) {
-        (void)proxy_call_fail(call, PROXY_KEY_STATE, "%s is disabled; see quadhsm key enable",
+        (void)proxy_call_fail(call, PROXY_KEY_STATE, "%s is disabled; see quadhsm key enable KEY",
                               call->key);
     } else if (object_is_fit(call, key.object)) {
         describe(call, key.object);

@@ -87,7 +87,7 @@ static bool fail_for(struct proxy_call *call, int err, enum detail_reason reason
     if (reason == DETAIL_REASON_NAME_ABSENT) {
         return proxy_call_fail(call, fault,
                                "no key has the name %s; if it was destroyed, restore it with "
-                               "quadhsm trash restore, because a new key opens no old data",
+                               "quadhsm trash restore KEY, because a new key opens no old data",
                                call->key);
     }
     if (fault >= PROXY_THROTTLED || fault == PROXY_STRANGER) {

@@ -128,8 +128,9 @@ bool fault_of_login(struct fault *fault, int err, const char *detail)
     }
     if (err == QUADHSM_EPIN || err == QUADHSM_ETICKET || err == QUADHSM_EINVAL ||
         err == QUADHSM_ELIMIT) {
-        return fault_set(fault, FAULT_AUTHENTICATION,
-                         "no user has this certificate; add it with quadhsm credential add");
+        return fault_set(
+            fault, FAULT_AUTHENTICATION,
+            "no user has this certificate; add it with quadhsm credential add USER --role ROLE");
     }
     /* The detail names nodes, and the caller is still a stranger. */
     return fault_of_call(fault, err, "");

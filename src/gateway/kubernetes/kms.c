@@ -130,7 +130,7 @@ static void refuse_login(const struct kms *kms, struct grpc_call *call, int erro
 
     if (error == QUADHSM_EPIN) {
         detail = "the user does not have this gateway's client as a credential; add it with "
-                 "`quadhsm credential add --client`";
+                 "`quadhsm credential add USER --role ROLE --client NAME`";
     }
     grpc_refuse(call, status_of(error), "logging in as %s in partition %s: %s", kms->user,
                 kms->partition, detail[0] != '\0' ? detail : quadhsm_error_message(error));

@@ -250,8 +250,8 @@ void auth_revoke(struct call *call)
 
     if (!is_session(token)) {
         (void)call_fail(call, 400,
-                        "only a token from a login can revoke itself; end this one with "
-                        "quadhsm credential remove");
+                        "only a token from a login can revoke itself; end this one with quadhsm "
+                        "credential remove ID");
         return;
     }
     LOCK_SCOPED(&lock);

@@ -55,8 +55,8 @@ bool deletion_check(struct call *call)
 
     if (!call->gateway->config->allow_deletion) {
         return call_fail(call, 400,
-                         "deletion is not allowed through this gateway; use `quadhsm key destroy`, "
-                         "or set transit.allow_deletion in gateway.yaml");
+                         "deletion is not allowed through this gateway; use `quadhsm key destroy "
+                         "KEY`, or set transit.allow_deletion in gateway.yaml");
     }
     return call_check(call, conditional_keep_period(call->gateway->handle, &keep_s)) &&
            (keep_s > 0 || call_fail(call, 400,

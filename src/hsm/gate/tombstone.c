@@ -160,7 +160,7 @@ void tombstone_apply_waiver(struct tombstone *tombstone, const struct object *co
 
 #define OF_DESTROYED "it is a copy of a destroyed key that "
 #define ONLY_OPENS ", and only decrypts, unwraps and verifies"
-#define ENABLE ": use another key, or run quadhsm key enable for a stored copy"
+#define ENABLE ": use another key, or run quadhsm key enable KEY for a stored copy"
 
 static bool is_outside_dates(const struct tombstone *tombstone, uint64_t now_unix_s)
 {

@@ -370,12 +370,11 @@ static QH_RESULT check_hold(const struct reseal *reseal, const struct reseal_wis
         (wish->like != NULL && reseal->format <= wish->like->head.format)) {
         return QH_OK;
     }
-    *ret_detail =
-        explain_text("the backup's format is held at version %u, but the result needs "
-                     "version %u, which closes the way back to older builds: accept "
-                     "that with `quadhsm backup reseal --finalize`, or run " FORMATS_FINALIZE
-                     " and reseal a new backup",
-                     limit, reseal->format);
+    *ret_detail = explain_text(
+        "the backup's format is held at version %u, but the result needs version %u, which closes "
+        "the way back to older builds: accept that with `quadhsm backup reseal FILE --finalize "
+        "--out DIR`, or run " FORMATS_FINALIZE " and reseal a new backup",
+        limit, reseal->format);
     return QH_EREFUSED;
 }
 

@@ -206,9 +206,9 @@ static QH_RESULT check_officer(const struct directory *directory, const struct p
     if (plan->before.everywhere && !plan->after.everywhere &&
         (plan->before.everywhere_roles & officer) != 0 &&
         !other_admin(directory, plan->client, NULL)) {
-        *ret_detail = "it is the last administrator that may use every partition, also those that "
-                      "are made later: "
-                      "enroll another one first, with quadhsm client enroll --admin";
+        *ret_detail =
+            "it is the last administrator that may use every partition, also those that are made "
+            "later: enroll another one first, with quadhsm client enroll NAME --admin --out DIR";
         return QH_EREFUSED;
     }
     return QH_OK;

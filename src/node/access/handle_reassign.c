@@ -51,10 +51,11 @@ static QH_RESULT find_successor(const struct directory *directory,
 
     if (client == NULL || !client->gateway ||
         (wait->roles & ~directory_client_roles(client, wait->partition->id)) != 0) {
-        *ret_detail = explain_text("no gateway %s may use the partition in the roles of the users "
-                                   "that wait: the security officer runs quadhsm client enroll "
-                                   "--gateway, or quadhsm client grant",
-                                   wait->gateway);
+        *ret_detail =
+            explain_text("no gateway %s may use the partition in the roles of the users that wait: "
+                         "the security officer runs quadhsm client enroll NAME --gateway --out "
+                         "DIR, or quadhsm client grant NAME --partition P",
+                         wait->gateway);
         return QH_ENOTFOUND;
     }
     *ret_successor = client;

@@ -270,14 +270,14 @@ static enum qh_err reissue(struct request *request, const struct store *store,
     if (client == NULL) {
         *ret_detail =
             "there is no client of this name: `quadhsm client list --control SOCKET` shows the "
-            "names, and `quadhsm client enroll --control SOCKET` makes a new client";
+            "names, and `quadhsm client enroll NAME --control SOCKET --out DIR` makes a new client";
         return QH_ENOTFOUND;
     }
     if (is_guarded(view_directory(view), client)) {
-        *ret_detail = "this client acts for users without a PIN, so approvals or the rule so-reset "
-                      "keep one officer from renewing it: enroll a new client, and let the "
-                      "partition's officer name it with quadhsm user gateways, "
-                      "credential add or issuer change";
+        *ret_detail =
+            "this client acts for users without a PIN, so approvals or the rule so-reset keep one "
+            "officer from renewing it: enroll a new client, and let the partition's officer name "
+            "it with quadhsm user gateways NAME --role ROLE, credential add or issuer change";
         return QH_EREFUSED;
     }
     return renew_client(request, store, client, renewal, list, ret_detail);

@@ -288,7 +288,7 @@ static QH_RESULT check_room(const struct request *request, const struct store *s
         return explain_limit(
             ret_detail,
             "too many approvals are open; the limit is %u, and %u with a long text: quadhsm "
-            "approval list shows them, and quadhsm approval cancel takes one back",
+            "approval list shows them, and quadhsm approval cancel ID takes one back",
             APPROVALS_MAX, APPROVALS_LONG_MAX);
     }
     change_compare(list, TXN_FEWER_THAN, record_key_bytes(&prefix),

@@ -84,7 +84,7 @@ static void tell(struct loss *loss, const char *where, uint64_t now_ms)
 {
     if (loss->lines > 0) {
         log_warning("audit events did not reach %s: %s; lost=%" PRIu64
-                    "; `quadhsm audit export` has them",
+                    "; `quadhsm audit export FILE` has them",
                     where, strerror(loss->errnum), loss->lines);
         loss->told_ms = now_ms;
         loss->lines = 0;

@@ -625,7 +625,9 @@ static void begin(struct request *request)
     struct control *control = request->node->control;
 
     if (control_replica(control) == NULL) {
-        answer(change, QH_EUNINITIALIZED, "run quadhsm node init or quadhsm node join on it");
+        answer(change, QH_EUNINITIALIZED,
+               "run quadhsm node init --cluster NAME --admin NAME or quadhsm node join "
+               "--token-file FILE on it");
         return;
     }
     if (control_keyring(control) == NULL) {

@@ -90,13 +90,13 @@ static QH_RESULT judge_setting(const struct judging *judging,
     if (!judging->directory->has_backup_key) {
         return refuse(judging, QH_EREFUSED,
                       "the cluster has no recovery secret, so with this rule nobody could replace "
-                      "a lost PIN of po: first make one with `quadhsm backup secret`");
+                      "a lost PIN of po: first make one with `quadhsm backup secret --out FILE`");
     }
     if (partition->roles[HSM_ROLE_PO].verifier[0] == '\0' &&
         !directory_role_has_users(judging->directory, partition->id, HSM_ROLE_PO)) {
         return refuse(judging, QH_EREFUSED,
                       "the partition has no officer yet: first give it one with `quadhsm role init "
-                      "--role po` or `quadhsm user add --role po`");
+                      "--role po` or `quadhsm user add NAME --role po`");
     }
     return QH_OK;
 }

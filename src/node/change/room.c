@@ -14,7 +14,8 @@
 #include "wire/detail.h"
 
 #define FIXED_VALUE_SIZE 8u /* a flag, a number or a date */
-#define REMEDY "destroy keys and then empty the trash with `quadhsm trash purge`, or zeroize them"
+#define REMEDY \
+    "destroy keys and then empty the trash with `quadhsm trash purge --all`, or zeroize them"
 
 enum need {
     GROWS,   /* the need of every operation without a row */
@@ -290,7 +291,7 @@ static QH_RESULT refuse_full(struct request *request, const struct directory_par
         by_rule ? "its rule \"objects\" allows" : "it can have",
         by_rule ? partition->rules.objects_max : OBJECTS_MAX, present, count,
         by_rule ? ", or let the security officer raise the limit with quadhsm partition "
-                  "rules NAME --objects"
+                  "rules NAME --objects COUNT"
                 : "");
 
     if (request_reset_response(request) == QH_OK) {
@@ -330,6 +331,6 @@ QH_RESULT room_for_issuers(const struct directory *directory, unsigned count,
     }
     return explain_limit(ret_detail,
                          "the cluster has the maximum number of issuers, %u: remove one first, "
-                         "with quadhsm issuer remove",
+                         "with quadhsm issuer remove NAME",
                          ISSUERS_MAX);
 }

@@ -708,7 +708,8 @@ static void run_cluster_status(struct request *request)
 {
     if (control_replica(request->node->control) == NULL) {
         request_answer(request, QH_EUNINITIALIZED,
-                       "run quadhsm node init or quadhsm node join on it");
+                       "run quadhsm node init --cluster NAME --admin NAME or quadhsm node join "
+                       "--token-file FILE on it");
         return;
     }
     request_answer_from_view(request, fill_cluster);

@@ -210,8 +210,8 @@ static void run_transfer(struct request *request)
         request_answer(request, QH_EREFUSED,
                        heir == leader ? "it leads already"
                        : is_drained
-                           ? "a drained node does not lead: first run `quadhsm node undrain`"
-                       : is_replica ? "a replica cannot lead: first run `quadhsm node promote`"
+                           ? "a drained node does not lead: first run `quadhsm node undrain NAME`"
+                       : is_replica ? "a replica cannot lead: first run `quadhsm node promote NAME`"
                        : name[0] != '\0'
                            ? "the cluster has no hsm node of this name"
                            : "no other hsm node is up to date and not drained: undrain one, or see "

@@ -90,8 +90,8 @@ QH_RESULT votes_check_loss(const struct control *control, const struct directory
         return QH_EREFUSED;
     }
     if (voters == 0) {
-        *ret_detail = "it is the only voter: first promote a replica with `quadhsm node promote`, "
-                      "or join another hsm node and wait until it votes";
+        *ret_detail = "it is the only voter: first promote a replica with `quadhsm node promote "
+                      "NAME`, or join another hsm node and wait until it votes";
         return QH_EREFUSED;
     }
     return witnesses_check_loss(directory, status, node, ret_detail);
@@ -125,8 +125,8 @@ static QH_RESULT check_demotion(const struct control *control, const struct dire
             return votes_check_loss(control, directory, status, node, ret_detail);
         }
     }
-    *ret_detail = "no other node could lead: first promote a replica with `quadhsm node promote`, "
-                  "or join another hsm node and wait until it votes";
+    *ret_detail = "no other node could lead: first promote a replica with `quadhsm node promote "
+                  "NAME`, or join another hsm node and wait until it votes";
     return QH_EREFUSED;
 }
 

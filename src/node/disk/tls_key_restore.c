@@ -48,7 +48,8 @@ QH_RESULT tls_key_restore_run(const struct node_config *config, const char *pass
     }
     err = boot_inspect(config, cluster);
     if (err == QH_ENOTFOUND) {
-        log_error("there is no node in %s: run quadhsm node init or quadhsm node join",
+        log_error("there is no node in %s: run quadhsm node init --cluster NAME --admin NAME or "
+                  "quadhsm node join --token-file FILE",
                   config->data);
     }
     if (err != QH_OK) {

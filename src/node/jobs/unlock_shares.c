@@ -91,10 +91,11 @@ QH_RESULT unlock_shares_add(struct control *control, struct bytes share, uint64_
 
     *ret_cmk = NULL;
     if (err != QH_OK) {
-        *ret_detail = err == QH_ENOTFOUND
-                          ? "the cluster has no shares that unlock nodes, as far as this node "
-                            "knows; `quadhsm cluster unlock-shares` makes them"
-                          : "the record with the cluster's key is damaged: unlock another node";
+        *ret_detail =
+            err == QH_ENOTFOUND
+                ? "the cluster has no shares that unlock nodes, as far as this node knows; "
+                  "`quadhsm cluster unlock-shares --need M --of N --out DIR` makes them"
+                : "the record with the cluster's key is damaged: unlock another node";
         return err;
     }
     err = check_name(record, share, ret_detail);

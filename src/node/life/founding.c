@@ -216,10 +216,10 @@ static void ask_others(uv_work_t *work)
     attempt.obstacle[0] = '\0';
     for (unsigned node = prepared.file.count - 1; node > 0; node--) {
         if (!empty[node]) {
-            (void)obstruct("%s has not proved that it is empty; start it, check that join.probes "
-                           "reaches it, and give both nodes their own files of the same `quadhsm "
-                           "cluster prepare`",
-                           prepared.file.nodes[node]);
+            (void)obstruct(
+                "%s has not proved that it is empty; start it, check that join.probes reaches it, "
+                "and give both nodes their own files of the same `quadhsm cluster prepare`",
+                prepared.file.nodes[node]);
         }
     }
 }
@@ -300,7 +300,8 @@ static void run(struct job *job)
     } else if (!clocks_before(clock_unix_ms(), prepared.file.expires_unix_s * UINT64_C(1000),
                               FOUNDING_FILE_LIFETIME_S * UINT64_C(1000))) {
         wait_for("the founding file has expired, or this clock is wrong; for a new cluster, run "
-                 "`quadhsm cluster prepare` again" OTHERWISE);
+                 "`quadhsm cluster prepare --cluster NAME --admin NAME --nodes A,B --out DIR` "
+                 "again" OTHERWISE);
     } else if (prepared.index > 0) {
         join(job);
     } else if (!config->found) {

@@ -81,8 +81,9 @@ static void destroy_keys(struct zeroize *zeroize, struct control *control)
     char *path = NULL;
 
     if (boot_has_next(config)) { /* The node does not record the path of that file. */
-        add_remains(zeroize, "the key file of an unfinished `quadhsm node rekey --file`, if there "
-                             "is one: destroy it, because it opens copies of the data directory");
+        add_remains(zeroize,
+                    "the key file of an unfinished `quadhsm node rekey --file PATH`, if there "
+                    "is one: destroy it, because it opens copies of the data directory");
     }
     for (unsigned i = 0; i < sizeof names / sizeof names[0]; i++) {
         if (asprintf(&path, "%s/%s", config->data, names[i]) >= 0) {
@@ -349,9 +350,9 @@ static void answer(const struct control *control, const struct waiting *waiting,
     } else {
         zeroize_report_nodes(report, status, waiting->revision);
         if (atomic_load(&control->node->generation) > 1) {
-            zeroize_report_add(report, "old data: folders that were set aside after a recovery or "
-                                       "restore may have it, encrypted; `quadhsm deploy status` "
-                                       "lists its own");
+            zeroize_report_add(
+                report, "old data: folders that were set aside after a recovery or restore may "
+                        "have it, encrypted; `quadhsm deploy status FILE` lists its own");
         }
     }
     view_enter();
@@ -449,7 +450,8 @@ void zeroize_tell_mark(const struct control *control)
         (void)!folder_remove(config->data, MARK);
     } else if (marked) {
         log_warning("this node was zeroized: it has no keys and no data node=%s; make it a node "
-                    "again with `quadhsm node join`, or a new cluster with `quadhsm node init`",
+                    "again with `quadhsm node join --token-file FILE`, or a new cluster with "
+                    "`quadhsm node init --cluster NAME --admin NAME`",
                     config->node);
     }
 }

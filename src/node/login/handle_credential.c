@@ -414,7 +414,7 @@ static QH_RESULT put_addition(const struct request *request, struct addition *ad
     if (lists.credential_count >= USER_CREDENTIALS_MAX) {
         return explain_limit(ret_detail,
                              "a user has at most %u credentials: remove one first, with quadhsm "
-                             "credential remove",
+                             "credential remove ID",
                              USER_CREDENTIALS_MAX);
     }
     if (addition->equal != NULL) {

@@ -27,7 +27,8 @@ static const char unknown[] = "no user has this credential, or it has ended: the
                               "sees them with quadhsm credential list";
 static const char unknown_chain[] =
     "no user has this certificate, or its authority with exactly its common name, which must be "
-    "the only one: add it with quadhsm credential add, and send any intermediate certificates";
+    "the only one: add it with quadhsm credential add USER --role ROLE, and send any intermediate "
+    "certificates";
 static const char unknown_jwt[] =
     "no user has this issuer and subject with the key that has signed the JWT: see quadhsm "
     "credential list; a new key needs quadhsm issuer refresh, or a new credential. An RSA key "
@@ -35,13 +36,13 @@ static const char unknown_jwt[] =
 static const char malformed_jwt[] = "this is no JWT with \"iss\", \"sub\" and its times in plain "
                                     "digits: send a signed token as its issuer has made it";
 static const char not_named[] =
-    "this client may not act for the user: see quadhsm user gateways, and "
-    "quadhsm client grant for the partition and the role";
+    "this client may not act for the user: see quadhsm user gateways NAME --role ROLE, and quadhsm "
+    "client grant NAME --partition P for the partition and the role";
 static const char not_reassigned[] = "this client may not act for the user yet, because it "
                                      "replaces a revoked gateway: the partition "
                                      "officer runs quadhsm gateway reassign";
-static const char ended[] =
-    "the credential has expired: the partition officer adds a new one with quadhsm credential add";
+static const char ended[] = "the credential has expired: the partition officer adds a new one with "
+                            "quadhsm credential add USER --role ROLE";
 
 /* The search for the credential of one login; inside view_enter(). */
 struct search {
@@ -491,10 +492,10 @@ static QH_RESULT find(struct request *request, struct search *search, const char
     if (login->user[0] != '\0') {
         find_client(search);
     } else if (!search->client->gateway) {
-        *ret_detail = detail_mark(
-            DETAIL_REASON_CLIENT,
-            "this client is not enrolled as a gateway: the security officer enrolls one "
-            "with quadhsm client enroll NAME --gateway");
+        *ret_detail =
+            detail_mark(DETAIL_REASON_CLIENT,
+                        "this client is not enrolled as a gateway: the security officer enrolls "
+                        "one with quadhsm client enroll NAME --gateway --out DIR");
         return QH_EPERM;
     } else if (login->n_chain > 0) {
         err = find_chain(search, login);

@@ -68,7 +68,7 @@ static QH_RESULT put_settings(struct request *request, Qhrec__Issuer record,
     }
     if (refresher == NULL && set->refresher[0] != '\0') {
         *ret_detail = "no client has the refresher's name: the security officer enrolls one with "
-                      "quadhsm client enroll NAME --monitor";
+                      "quadhsm client enroll NAME --monitor --out DIR";
         return QH_ENOTFOUND;
     }
     /* The keys of a refresher are not kept without one, because no revocation could end them. */
@@ -95,8 +95,8 @@ static QH_RESULT add(struct request *request, struct change_list *list, const ch
     enum qh_err err;
 
     if (directory_issuer_by_name(directory, request->message->partition.data, set->name) != NULL) {
-        *ret_detail = "the partition has an issuer of this name: take another name, or run "
-                      "quadhsm issuer change";
+        *ret_detail = "the partition has an issuer of this name: take another name, or run quadhsm "
+                      "issuer change NAME";
         return QH_EEXIST;
     }
     err = room_for_issuers(directory, 1, ret_detail);
@@ -187,7 +187,7 @@ static enum qh_err build_refresh(struct request *request, const struct store *st
     (void)store;
     if (issuer == NULL || !issuer_list_is_assigned(request, issuer)) {
         *ret_detail = "this client refreshes no such issuer: the partition officer names it with "
-                      "quadhsm issuer change --refresher";
+                      "quadhsm issuer change NAME --refresher CLIENT";
         return QH_ENOTFOUND;
     }
     err = load(request, issuer, &record);

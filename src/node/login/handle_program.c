@@ -42,8 +42,9 @@ QH_RESULT handle_program_find_client(const struct request *request, const char *
     /* The answer is the same for both, because po may not list the clients of other partitions. */
     if (client == NULL || client->monitor ||
         (directory_client_roles(client, request->message->partition.data) & (1u << role)) == 0) {
-        *ret_detail = "no client of this name may use the partition in the user's role: the "
-                      "security officer runs quadhsm client enroll, or quadhsm client grant";
+        *ret_detail =
+            "no client of this name may use the partition in the user's role: the security officer "
+            "runs quadhsm client enroll NAME --out DIR, or quadhsm client grant NAME --partition P";
         return QH_ENOTFOUND;
     }
     *ret_client = client;
@@ -68,7 +69,7 @@ static QH_RESULT find_gateways(const struct request *request, struct gateways *g
         }
         if (!client->gateway) {
             *ret_detail = "a named client is no gateway: the security officer enrolls one with "
-                          "quadhsm client enroll NAME --gateway";
+                          "quadhsm client enroll NAME --gateway --out DIR";
             return QH_EREFUSED;
         }
         for (size_t j = 0; j < gateways->count; j++) {

@@ -123,7 +123,7 @@ static QH_RESULT may_init(const struct request *request, enum hsm_role role,
         *ret_detail = "the partition officer sets the co and cu PINs: log in as po";
         return request->ticket.role == HSM_ROLE_PO ? QH_OK : QH_EPERM;
     }
-    *ret_detail = "the security officer's password is changed with quadhsm role passwd";
+    *ret_detail = "the security officer's password is changed with quadhsm role passwd --role so";
     return QH_EPERM;
 }
 

@@ -159,7 +159,7 @@ QH_RESULT handle_user_find(const struct request *request, enum hsm_role role, co
     }
     if (!exists && user != NULL) {
         *ret_detail = "the role has a user of this name: choose another one, or change this user "
-                      "with quadhsm user reset";
+                      "with quadhsm user reset NAME --role ROLE";
         return QH_EEXIST;
     }
     if (!exists && !is_name(name)) {

@@ -20,7 +20,7 @@ QH_RESULT issuer_list_find(const struct request *request, const char *name,
     }
     if (issuer == NULL) {
         *ret_detail = "the partition has no issuer of this name: see quadhsm issuer list, or add "
-                      "it with quadhsm issuer add";
+                      "it with quadhsm issuer add NAME --url URL";
         return QH_ENOTFOUND;
     }
     *ret_issuer = issuer;

@@ -22,7 +22,7 @@ const char login_no_secret_memory[] =
     "low (ulimit -l)";
 static const char not_this_role[] =
     "this client may not log in to the partition as this role; an administrator can change that: "
-    "quadhsm client grant";
+    "quadhsm client grant NAME --partition P";
 const char login_pin_changed[] = "the PIN was changed at the same time: log in again";
 static const char user_gone[] = "the role has no such user: see quadhsm user list";
 
@@ -45,16 +45,15 @@ static const char *help_no_pin(const struct request *request, const struct login
 
     if (user != NULL && user->public_key_size == 0) {
         return "the user is a program's, and has no password: it logs in with a credential. Only "
-               "`quadhsm user reset` gives such a user a password";
+               "`quadhsm user reset NAME --role ROLE` gives such a user a password";
     }
     if (is_user(login)) {
         return "the user has a key and no password: log in with --user-key. Only `quadhsm user "
-               "reset` "
-               "gives such a user a password";
+               "reset NAME --role ROLE` gives such a user a password";
     }
     if (request->message->op_case == QUADHSM__REQUEST__OP_ROLE_PASSWD) {
         return "the role has no shared PIN or password: named users change their own with quadhsm "
-               "user passwd";
+               "user passwd NAME --role ROLE";
     }
     if (hsm_role_is_of_cluster(login->role)) {
         return "the holders of this role share no password: log in by name with --user NAME, and "
@@ -67,8 +66,9 @@ static const char *help_no_pin(const struct request *request, const struct login
                    : "the role has named users and no shared PIN: log in with --user NAME, or set "
                      "user: in the client's configuration";
     }
-    return login->role == HSM_ROLE_PO ? "the security officer sets one: quadhsm role init"
-                                      : "the partition officer sets one: quadhsm role init";
+    return login->role == HSM_ROLE_PO
+               ? "the security officer sets one: quadhsm role init --role po"
+               : "the partition officer sets one: quadhsm role init --role ROLE";
 }
 
 static const char *help_locked(const struct login *login)
@@ -77,10 +77,12 @@ static const char *help_locked(const struct login *login)
         return "wait a minute, then try again";
     }
     if (is_user(login)) {
-        return "the officer who manages the role can unlock this user: quadhsm user unlock";
+        return "the officer who manages the role can unlock this user: quadhsm user unlock NAME "
+               "--role ROLE";
     }
-    return login->role == HSM_ROLE_PO ? "the security officer can unlock it: quadhsm role unlock"
-                                      : "the partition officer can unlock it: quadhsm role unlock";
+    return login->role == HSM_ROLE_PO
+               ? "the security officer can unlock it: quadhsm role unlock --role po"
+               : "the partition officer can unlock it: quadhsm role unlock --role ROLE";
 }
 
 static void login_free(void *data)

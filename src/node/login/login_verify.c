@@ -158,9 +158,10 @@ static QH_RESULT check_pin(struct request *request, const char **ret_detail)
     if (err == QH_ENOMEM) {
         *ret_detail = "the node has no memory to check the PIN: ask another one";
     } else if (err != QH_OK) {
-        *ret_detail = login->by_key
-                          ? "the node cannot check the signature: give the user another key"
-                          : "the role's record is damaged: set a new PIN with quadhsm role init";
+        *ret_detail =
+            login->by_key
+                ? "the node cannot check the signature: give the user another key"
+                : "the role's record is damaged: set a new PIN with quadhsm role init --role ROLE";
     } else if (!login->by_key) {
         pincache_learn(&login->who, login->with_old ? login->old_verifier : login->verifier,
                        login->pin, clock_monotonic_ms());

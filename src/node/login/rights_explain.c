@@ -430,7 +430,7 @@ static QH_RESULT judge_key(struct rehearsal *rehearsal, const struct object *key
 {
     static const struct outcome unfit = {
         QH_EKEYTYPE, KEY_GATE_USE,
-        "the key's type does not fit this use or mechanism: see quadhsm key show"};
+        "the key's type does not fit this use or mechanism: see quadhsm key show KEY"};
 
     rehearsal->merit = 0;
     rehearsal->deed->judge(rehearsal, key);

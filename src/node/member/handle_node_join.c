@@ -607,7 +607,7 @@ static void begin_renewal(struct request *request)
     struct renewal *renewal;
 
     if (control_replica(node->control) == NULL) {
-        request_answer(request, QH_EUNINITIALIZED, "run quadhsm node join on it");
+        request_answer(request, QH_EUNINITIALIZED, "run quadhsm node join --token-file FILE on it");
         return;
     }
     if (node_kind_has_master_key(node->config->kind)) {

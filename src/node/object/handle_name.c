@@ -30,7 +30,7 @@ static QH_RESULT load_unnamed(const struct versions *versions, const uint8_t *id
     }
     if (view_named_head_of(versions->request->node->view, versions->context->partition,
                            *ret_object) != NULL) {
-        *versions->detail = "the key has a name already: quadhsm key show tells it";
+        *versions->detail = "the key has a name already: quadhsm key show KEY tells it";
         return QH_EREADONLY;
     }
     if (!object_flag(*ret_object, CKA_MODIFIABLE)) {
@@ -195,9 +195,10 @@ static QH_RESULT find_model(const struct request *request, struct model *model,
     }
     key = head != NULL ? view_named_last(view, context.partition, head->object) : NULL;
     if (key == NULL) {
-        *ret_detail = head == NULL ? object_context_no_name(name)
-                                   : "all versions of this name were destroyed: restore one with "
-                                     "quadhsm trash restore, or destroy the name and make it again";
+        *ret_detail = head == NULL
+                          ? object_context_no_name(name)
+                          : "all versions of this name were destroyed: restore one with quadhsm "
+                            "trash restore KEY, or destroy the name and make it again";
         return QH_ENOTFOUND;
     }
     public =

@@ -288,7 +288,7 @@ static QH_RESULT check_trust(const struct object_context *context, const struct 
     if (context->partition->rules.fixed_keys && object_was_trusted(after) &&
         !object_was_trusted(before) && object_was_token(after)) {
         *ret_detail = "this key is a copy of another one, so it cannot be trusted: trust a public "
-                      "key with quadhsm key trust";
+                      "key with quadhsm key trust FILE";
         return QH_EREADONLY;
     }
     return QH_OK;

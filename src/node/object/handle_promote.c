@@ -90,10 +90,10 @@ static QH_RESULT check_key(const struct versions *versions, const struct object 
     enum qh_err err;
 
     if (key == NULL || !named_is_pending(head, key)) {
-        *versions->detail =
-            explain_text("%s has no pending version %" PRIu32 ": quadhsm key versions lists its "
-                         "versions, and quadhsm key rotate --prepare makes one",
-                         promote->name, promote->version);
+        *versions->detail = explain_text("%s has no pending version %" PRIu32
+                                         ": quadhsm key versions lists its versions, and quadhsm "
+                                         "key rotate KEY --prepare makes one",
+                                         promote->name, promote->version);
         return QH_ENOTFOUND;
     }
     if (object_flag(head, CKA_QUADHSM_DISABLED)) {

@@ -171,7 +171,7 @@ static QH_RESULT check_purpose(const struct question *question)
     if (question->purpose != PURPOSE_NONE && has_lost_source(question)) {
         return refuse(question, QH_EKEYUSE,
                       "it is a session copy of a fixed key, and has ended with that key: restore "
-                      "the key with quadhsm trash restore, or use another one");
+                      "the key with quadhsm trash restore KEY, or use another one");
     }
     return fixed_may(question->key, question->purpose, &use, question->why);
 }

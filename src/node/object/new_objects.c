@@ -141,10 +141,10 @@ static QH_RESULT check_old(const struct versions *work, const struct object *old
 {
     if (old->object_class != CKO_SECRET_KEY || named_name(old).size > 0) {
         return refuse(work, QH_EKEYTYPE,
-                      "only a secret key without versions is replaced: run quadhsm key rotate");
+                      "only a secret key without versions is replaced: run quadhsm key rotate KEY");
     }
     if (object_flag(old, CKA_QUADHSM_DISABLED)) {
-        return refuse(work, QH_EKEYUSE, "the key is disabled: run quadhsm key enable first");
+        return refuse(work, QH_EKEYUSE, "the key is disabled: run quadhsm key enable KEY first");
     }
     /* Programs follow the name, so a new key that took it would get around the officers. */
     if (approval_guards(work->request, old)) {

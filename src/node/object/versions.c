@@ -20,7 +20,7 @@
 #include "node/view/view_origin.h"
 #include "hsm/rules_judge.h"
 
-const char versions_disabled[] = "the key is disabled: run quadhsm key enable first";
+const char versions_disabled[] = "the key is disabled: run quadhsm key enable KEY first";
 
 #define NAME_OF(name) (int)(name).size, (const char *)(name).base
 
@@ -139,7 +139,7 @@ static QH_RESULT check_against_last(const struct addition *addition)
     if (addition->way == VERSIONS_GIVEN && (marks & OBJECT_MARK_APPROVAL) != 0) {
         return refuse(addition, QH_EREFUSED,
                       "officers approve the uses of this name, so it takes no other keys: make the "
-                      "next version with quadhsm key rotate");
+                      "next version with quadhsm key rotate KEY");
     }
     return QH_OK;
 }
@@ -149,8 +149,8 @@ static QH_RESULT check_public_state(const struct addition *addition, const struc
     return addition->public != NULL && named_return_would_end(addition->public, key)
                ? refuse(addition, QH_ETEMPLATE,
                         "the public key is deactivated or compromised, and the parts of a version "
-                        "share their state: give the private key this state with quadhsm key "
-                        "state, or replace the public key")
+                        "share their state: give the private key this state with quadhsm key state "
+                        "KEY STATE, or replace the public key")
                : QH_OK;
 }
 
@@ -265,10 +265,11 @@ static QH_RESULT choose_version(struct addition *addition)
         return addition->way == VERSIONS_GIVEN ? check_label(addition) : QH_OK;
     }
     if (given == 0) {
-        return refuse(addition, QH_EEXIST,
-                      explain_text("the name %.*s is taken: choose another one, or make its next "
-                                   "version with quadhsm key rotate, or import one with --version",
-                                   NAME_OF(addition->name)));
+        return refuse(
+            addition, QH_EEXIST,
+            explain_text("the name %.*s is taken: choose another one, or make its next version "
+                         "with quadhsm key rotate KEY, or import one with --version",
+                         NAME_OF(addition->name)));
     }
     if (find_part(addition, KEY_NAME_KEY) != NULL || find_part(addition, KEY_NAME_PUBLIC) != NULL) {
         return refuse(addition, QH_EEXIST,
@@ -288,7 +289,7 @@ static QH_RESULT choose_version(struct addition *addition)
     return named_has_settings(addition->key)
                ? refuse(addition, QH_ETEMPLATE,
                         "the name exists, and a further version cannot change its settings: "
-                        "leave them out, and run quadhsm key set")
+                        "leave them out, and see quadhsm key set --help")
                : QH_OK;
 }
 

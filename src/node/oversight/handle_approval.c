@@ -157,7 +157,7 @@ static QH_RESULT check_policy(const struct directory *directory,
     }
     if (policy->needed > officers) {
         *ret_detail = "there are fewer officers with a key, so nobody could fulfil it: first add "
-                      "officers with quadhsm user add --role so --key FILE";
+                      "officers with quadhsm user add NAME --role so --key FILE";
         return QH_EINVAL;
     }
     if (policy->needed > 0 && policy->needed == officers && !policy->all) {

@@ -133,7 +133,7 @@ static QH_RESULT move_to_trash(const struct store *store, uint64_t until_unix_s,
     if (record_count(store, record_prefix("d")) >= TRASH_PARTITIONS_MAX) {
         return explain_limit(NULL,
                              "%u deleted partitions are kept, which is the limit: remove one for "
-                             "good with quadhsm trash purge-partition",
+                             "good with quadhsm trash purge-partition NAME",
                              TRASH_PARTITIONS_MAX);
     }
     change_put(list, record_key_bytes(&in_trash), value);

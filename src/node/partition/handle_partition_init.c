@@ -129,7 +129,7 @@ static QH_RESULT build_claim(const struct request *request, const struct store *
     }
     if (has_objects(store, request->message->partition.data)) {
         *ret_detail = "the partition has objects, perhaps destroyed ones, so it cannot be claimed: "
-                      "the security officer sets the PIN with quadhsm role init";
+                      "the security officer sets the PIN with quadhsm role init --role ROLE";
         return QH_ENOPIN;
     }
     /* A change that gives the partition a user writes the settings. */

@@ -56,7 +56,7 @@ static QH_RESULT read_recovery(struct secret **ret_recovery)
     if (pasted.share != NULL) {
         secret_free(pasted.share);
         log_error("standard input has a share, not the whole recovery secret: give the shares to "
-                  "quadhsm backup restore");
+                  "quadhsm backup restore FILE");
         return QH_EMALFORMED;
     }
     if (err == QH_OK && pasted.whole == NULL) {

@@ -67,7 +67,7 @@ static const char *explain_missing(const char *user, struct key_rights_target ta
                         key_rights_uses_text(uses, words), key_rights_pattern_for(target, pattern),
                         is_nameless ? "only this pattern matches an object without a label, so "
                                       "give the object a label, or let po give the user a folder"
-                                    : "let po run quadhsm rights grant");
+                                    : "let po run quadhsm rights grant USER USES PATTERN");
 }
 
 /* Each answer that has a data object also has its value, which may be a password or a key. */

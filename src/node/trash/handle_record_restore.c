@@ -86,8 +86,8 @@ static QH_RESULT put_partition(struct restoring *restoring, const struct record_
     }
     if (trash_has_partition(restoring->store, key->base + 2)) {
         *restoring->ret_detail =
-            "the partition was deleted and is kept: run quadhsm trash restore-partition, or remove "
-            "it with quadhsm trash purge-partition";
+            "the partition was deleted and is kept: run quadhsm trash restore-partition NAME, or "
+            "remove it with quadhsm trash purge-partition NAME";
         return QH_EEXIST;
     }
     if (partition->rules != NULL && partition->rules->unique_labels &&

@@ -141,8 +141,8 @@ static QH_RESULT remove_key(struct request *request, struct edits *edits, Protob
     }
     if (places.count == TRASH_DELETES_MAX) {
         return explain_limit(ret_detail,
-                             "nothing was destroyed, because the trash has %u or more records "
-                             "with this id: remove them with `quadhsm trash purge` first",
+                             "nothing was destroyed, because the trash has %u or more records with "
+                             "this id: remove them with `quadhsm trash purge KEY` first",
                              TRASH_DELETES_MAX);
     }
     /* The partition officer sees the record in the trash, but not the key. */
@@ -201,9 +201,9 @@ static enum qh_err build_partition(struct request *request, const struct store *
     struct store_record record;
 
     if (!store_get(store, record_key_bytes(&key), &record)) {
-        *ret_detail = detail_mark(
-            DETAIL_REASON_PARTITION_GONE,
-            "there is no such partition; `quadhsm trash purge-partition` removes a deleted one");
+        *ret_detail = detail_mark(DETAIL_REASON_PARTITION_GONE,
+                                  "there is no such partition; `quadhsm trash purge-partition "
+                                  "NAME` removes a deleted one");
         return QH_ENOTFOUND;
     }
     change_compare(list, TXN_AT_REVISION, record_key_bytes(&key), record.mod_revision);

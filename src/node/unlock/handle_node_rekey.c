@@ -121,7 +121,8 @@ static QH_RESULT check(const struct request *request, const char **ret_detail)
     struct control *control = request->node->control;
 
     if (control_replica(control) == NULL) {
-        *ret_detail = "run quadhsm node init or quadhsm node join first";
+        *ret_detail = "run quadhsm node init --cluster NAME --admin NAME or quadhsm node join "
+                      "--token-file FILE first";
         return QH_EUNINITIALIZED;
     }
     if (!node_kind_has_master_key(request->node->config->kind)) {

@@ -38,7 +38,8 @@ static QH_RESULT check_locked(const struct node *node, const char **ret_detail)
     const struct control *control = node->control;
 
     if (control_replica(control) == NULL) {
-        *ret_detail = "run quadhsm node init or quadhsm node join first";
+        *ret_detail = "run quadhsm node init --cluster NAME --admin NAME or quadhsm node join "
+                      "--token-file FILE first";
         return QH_EUNINITIALIZED;
     }
     if (!node_kind_has_master_key(node->config->kind)) {

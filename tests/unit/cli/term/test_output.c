@@ -201,8 +201,8 @@ START_TEST(error_says_what_happened_and_what_to_do)
 {
     ck_assert_int_eq(output_fail(&output, QH_EPINLOCKED, "", "logging in as %s", "co"), EXIT_LOGIN);
     said("quadhsm: logging in as co: the role is locked after too many wrong PINs\n"
-         "  unlock it with `quadhsm role unlock`: po unlocks co and cu, and the security officer "
-         "unlocks po\n");
+         "  unlock it with `quadhsm role unlock --role ROLE`: po unlocks co and cu, and the "
+         "security officer unlocks po\n");
     printed("");
 }
 END_TEST
