@@ -48,7 +48,7 @@ row ports all compile in_gcc cluster,windows \
 row checks default,all compile in_gcc check,lint \
     'style, layers, names, documents, built files, this table, and the budget of time' \
     tests/checks/{layers,gate,loops,names,production,style,docs,guides,texts,findings}.sh \
-    tests/checks/{reasons,records,manual,completion,built,parts,budget}.sh
+    tests/checks/{advice,reasons,records,manual,completion,built,parts,budget}.sh
 row manual default,all compile in_gcc manual \
     'the manual as a web site: links, navigation, and nothing from other hosts' tests/checks/site.sh
 row runner long compile in_gcc check,lint,manual,libfuzzer \

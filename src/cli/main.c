@@ -97,6 +97,10 @@ static void overview_print_all(FILE *file)
 
 /* ---- running a command ---- */
 
+/* `quadhsm __parse WORD...` judges a command line without running it, for tests/checks/advice.py.
+ */
+static bool only_parses;
+
 static bool is_help(const char *text)
 {
     return strcmp(text, "--help") == 0 || strcmp(text, "-h") == 0 || strcmp(text, "help") == 0;
@@ -204,7 +208,7 @@ static int run_command(const struct command *command, const struct old_command *
         }
         return EXIT_USAGE;
     }
-    if (cli.options.help) {
+    if (cli.options.help || only_parses) {
         return print_help(command, old, output);
     }
     if (old != NULL) { /* Rules about commands know only their present names. */
@@ -350,6 +354,10 @@ int main(int argc, char **argv)
     }
     if (strcmp(argv[1], "__manual") == 0) {
         return run_manual(&output);
+    }
+    if (strcmp(argv[1], "__parse") == 0 && argc > 2) {
+        only_parses = true;
+        return run_words(argc - 2, argv + 2, &output);
     }
     return is_help(argv[1]) ? run_help(argc - 2, argv + 2, &output)
                             : run_words(argc - 1, argv + 1, &output);
