@@ -7,7 +7,7 @@ POSIX := $(call objects_in,$(addprefix src/base/os/windows/,$(addsuffix _windows
 COMMAND := $(filter-out src/cli/term/typed.o src/cli/checkup/doctor.o src/health/needs.o,$(call objects_in, \
 	$(addprefix src/cli/,main checkup/* key/* keyfile/* manual/* object/* reach/* term/* use/* \
 		$(addprefix access/,client credentials grant reassign renewal) \
-		$(addprefix core/,ask cli control defaults early freshness node_socket outfile pace parallel pemfile question target variables) \
+		$(addprefix core/,ask cli control defaults early freshness node_socket outfile outrule pace parallel pemfile question target variables) \
 		$(addprefix foreign/,module module_use) $(addprefix login/,kept_none login signer*) \
 		$(addprefix status/,faults fill) $(addprefix table/,groups groups_client guess overview)) \
 	src/health/* src/hsm/formats))

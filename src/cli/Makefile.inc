@@ -96,6 +96,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/core/freshness.c src/cli/core/freshness.h \
 	src/cli/core/node_socket.c src/cli/core/node_socket.h \
 	src/cli/core/outfile.c src/cli/core/outfile.h \
+	src/cli/core/outrule.c src/cli/core/outrule.h \
 	src/cli/core/pace.c src/cli/core/pace.h \
 	src/cli/core/parallel.c src/cli/core/parallel.h \
 	src/cli/core/pemfile.c src/cli/core/pemfile.h \

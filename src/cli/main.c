@@ -10,6 +10,7 @@
 #include "base/text.h"
 #include "cli/core/cli.h"
 #include "cli/core/outfile.h"
+#include "cli/core/outrule.h"
 #include "cli/core/target.h"
 #include "cli/login/kept.h"
 #include "cli/manual/complete.h"
@@ -220,6 +221,9 @@ static int run_command(const struct command *command, const struct old_command *
     }
     if (!harden()) {
         return output_fail(output, QH_ESYSTEM, NULL, "starting");
+    }
+    if (outrule_check_path(&cli) != EXIT_DONE) {
+        return EXIT_FAILED;
     }
     cli.output.amend = amend_json;
     cli.output.amend_data = &cli;

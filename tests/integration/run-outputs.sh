@@ -1,6 +1,6 @@
 #!/bin/bash
 # Commands do not surprise. With an output that cannot be written they change nothing, they say which logins they end,
-# and after an interruption they can be run again. Ends with "N passed, N failed".
+# and after an interruption they can be run again. --out has one rule in all of them. Ends with "N passed, N failed".
 set -u
 here=$(cd "$(dirname "$0")" && pwd)
 # shellcheck source=tests/lib/cluster.sh
@@ -130,6 +130,110 @@ check "the cluster has not changed" test "$(changes)" = "$before"
 check "the new node has no cluster" node_is fresh uninitialized
 check "the existing file is untouched" grep -qx mine "$work/taken"
 check "and nothing is left behind" test -z "$(ls -d "$work"/{new,request,full/new,missing} 2>/dev/null)"
+
+# ---- one rule for --out
+
+# A row for each command that has the option: what it makes, and its words. Only those that make "data" replace a file.
+out_rows=(
+    "data key sign key --in $work/taken $co"
+    "data key encrypt data --in $work/taken $co"
+    "data key decrypt data --in $work/sealed $co"
+    "data key public key $co"
+    "data key uri key $co"
+    "data key request key --subject /CN=key $co"
+    "data random 16"
+    "${with_files[@]/#/file }"
+    "file support --control $(socket alpha) --config $work/alpha.yaml --log $work/alpha.log"
+    "${with_folders[@]/#/folder }"
+    "folder gateway create gw --serve kmip --host localhost --make-certificate $so"
+    "folder cluster prepare --cluster prepared --admin ann --nodes a,b"
+    "folder backup reseal $work/secrets/backup --recovery $work/secrets/recovery"
+)
+
+rows_cover_all() {
+    local command
+
+    while read -r command; do
+        [[ $(q "$command" --help) != *$'\n  --out '* ]] || printf '%s\n' "${out_rows[@]/backup key/backup secret}" |
+            grep -q "^[a-z]* $command " || { echo "$command has --out, and no row" && return 1; }
+    done < <(q help --all | awk '$1 == "quadhsm" { print $2, ($3 ~ /^[a-z]/ ? $3 : "") }')
+}
+
+keeps() { # LINE FILE...
+    local file
+
+    for file in "${@:2}"; do
+        cp "$file" "$work/before" || return 1
+        ! q "$1" --out "$file" >"$work/said" 2>&1 && cmp "$file" "$work/before" &&
+            grep -qE 'command reads|never replaced|exists|Not a directory' "$work/said" ||
+            { echo "$file:" && cat "$work/said" && return 1; }
+    done
+}
+
+replaces() { # LINE FILE...
+    local file
+
+    for file in "${@:2}"; do
+        cp "$file" "$work/ordinary/client.key" && q "$1" --out "$work/ordinary/client.key" &&
+            not cmp "$file" "$work/ordinary/client.key" || return 1
+    done
+}
+
+avoids_links() { # LINE PATH...
+    local path
+
+    for path in "${@:2}"; do
+        fails_with 1 'link is not safe' q "$1" --out "$path" || return 1
+    done
+    [ "$(cd "$work/mine" && echo * && cat kept)" = $'kept\nkept' ]
+}
+
+# The secrets come from a cluster of their own, because this one gets its recovery secret later.
+mkdir "$work"/{secrets,ordinary,mine}
+in_dev() { "$quadhsm" dev --dir "$work/dev" -- sh -ec "cd '$work/secrets' && $1"; }
+run in_dev 'quadhsm backup secret --out recovery && quadhsm backup create backup && quadhsm cluster token --out token
+quadhsm cluster unlock-shares --need 2 --of 2 --out shares && quadhsm cluster prepare --cluster c --admin ann --nodes a,b --out c
+quadhsm gateway create gw --serve kmip --host localhost --make-certificate --out gw
+quadhsm backup reseal backup --recovery recovery --out resealed --yes'
+grep -v '^#' "$work/secrets/shares/share-2.txt" | sed 's/$/\r/' >"$work/secrets/typed"
+ln -s "$work/shop/client.key" "$work/secrets/link"
+# This client has no client.yaml beside its files.
+mkdir "$work/apart" && cp "$work"/admin/{ca.crt,client.crt,client.key} "$work/apart"
+cp "$work/admin/client.yaml" "$work/apart/other.yaml"
+precious=("$work"/apart/{ca.crt,client.crt,client.key,other.yaml} "$work"/shop/client.{key,yaml}
+    "$work"/secrets/{recovery,backup,token,shares/share-1.txt,typed,link,gw/tls.key,resealed/so-password}
+    "$work"/secrets/c/{officer.password,nodes/a.join,nodes/a.unlock}
+    "$work"/dev/quadhsm-dev/{po.pin,so.password,alpha/data/cmk})
+[ "$(id -u)" != 0 ] || precious+=("$work/dev/quadhsm-dev/alpha/unlock.key") # Its mode stops other users.
+run key generate --type aes:256 --label data
+run key encrypt data --in "$work/taken" --out "$work/sealed"
+run q "random 32 --hex" --out "$work/ordinary/digits"
+cp "$work/shop/client.key" "$work/ordinary/pem"
+mkdir -m 1777 "$work/shared" && mkdir "$work/shared/theirs" && echo kept >"$work/mine/kept"
+ln -s ../mine "$work/shared/link" && ln -s ../../mine "$work/shared/theirs/link" && ln -s shared/link "$work/own"
+ln -s ../ordinary "$work/shared/ours"
+chown -h 65534 "$work"/shared/{link,theirs,theirs/link} 2>/dev/null && [ "$(id -u)" = 0 ] && has_stranger=yes ||
+    { has_stranger= && skip_part "another user's links" "only root can make them"; }
+
+check "each command with --out has a row" rows_cover_all
+before=$(changes)
+for row in "${out_rows[@]}"; do
+    line=${row#* }
+    if [ "${row%% *}" = data ]; then
+        check "${line%% --*} keeps clients and secrets" keeps "$line --config $work/apart/other.yaml" "${precious[@]}"
+        check "and replaces ordinary files that look like them" replaces "$line" "$work"/ordinary/{digits,pem}
+    else
+        check "${line%% --*} replaces no file" keeps "$line" "$work/taken" "$work/admin/client.key" "$work/secrets/recovery"
+    fi
+    [ -z "$has_stranger" ] || check "and follows no link of another user" avoids_links "$line" \
+        "$work"/shared/{link,link/,link/kept,theirs/link/new} "$work/own/new/below"
+done
+check "none of them has changed the cluster" test "$(changes)" = "$before"
+check "an own link in a shared folder is followed" q "key public key $co" --out "$work/shared/ours/public"
+mkdir -p "$work/home/.config/quadhsm" && sed -E "s,^(ca|certificate|key): \"?([a-z.]+)\"?,\1: $work/apart/\2," \
+    "$work/admin/client.yaml" >"$work/home/.config/quadhsm/client.yaml"
+check_refused "the client at the default place is kept too" 2 'command reads' env -u QUADHSM_CONFIG -u XDG_CONFIG_HOME \
+    HOME="$work/home" "$quadhsm" key public key --partition apps --pin-file "$pins/co" --out "$work/apart/client.key"
 
 # ---- running a command again
 

@@ -33,6 +33,8 @@ char *file_folder(const char *path);
 bool file_is_foreign(const char *path);
 /* The same. If it returns true, @ret_part has the path of the first such name. */
 bool file_find_foreign(const char *path, char *ret_part, size_t room);
+/* The same, but only a symbolic link of another user counts, at or below such a name. */
+bool file_find_foreign_link(const char *path, char *ret_part, size_t room);
 
 /* Make that folder, private to this user, unless it exists. Its parent must exist. A failure shows
  * when the file is written. */

@@ -90,6 +90,11 @@ char *file_folder(const char *path)
     return slash == NULL ? strdup(".") : strndup(path, slash == path ? 1 : (size_t)(slash - path));
 }
 
+static bool is_of_other_user(const struct stat *entry)
+{
+    return entry->st_uid != 0 && entry->st_uid != geteuid();
+}
+
 /* Could another user have put this entry into @folder? @entry is NULL if it does not exist. */
 static bool is_foreign_entry(const char *folder, const struct stat *entry)
 {
@@ -101,10 +106,8 @@ static bool is_foreign_entry(const char *folder, const struct stat *entry)
     if (entry == NULL) {
         return true; /* Anybody can still make it. */
     }
-    if (entry->st_uid == 0 || entry->st_uid == geteuid()) {
-        return false;
-    }
-    return entry->st_uid != parent.st_uid || entry->st_uid == OVERFLOW_UID;
+    return is_of_other_user(entry) &&
+           (entry->st_uid != parent.st_uid || entry->st_uid == OVERFLOW_UID);
 }
 
 /* Resolves a path one name at a time, as the kernel does (path_resolution(7)). */
@@ -113,6 +116,8 @@ struct walk {
     char entry[PATH_MAX];  /* @folder and the current name */
     char rest[PATH_MAX];   /* the names that follow */
     char target[PATH_MAX]; /* of the current link */
+    bool only_links;       /* Other foreign entries do not end the walk. */
+    bool foreign;          /* The walk has passed a foreign entry. */
 };
 
 /* Continue with @path. Each of these steps returns false if a path does not fit. */
@@ -174,9 +179,13 @@ static bool walk_is_safe(struct walk *walk, const char *path)
             return false;
         }
         if (lstat(walk->entry, &entry) != 0) {
-            return !is_foreign_entry(folder, NULL);
+            return walk->only_links || !is_foreign_entry(folder, NULL);
         }
         if (strcmp(name, ".") != 0 && strcmp(name, "..") != 0 && is_foreign_entry(folder, &entry)) {
+            walk->foreign = true;
+        }
+        if (walk->foreign &&
+            (!walk->only_links || (S_ISLNK(entry.st_mode) && is_of_other_user(&entry)))) {
             return false;
         }
         if (S_ISLNK(entry.st_mode)) {
@@ -192,13 +201,15 @@ static bool walk_is_safe(struct walk *walk, const char *path)
 
 /* The way to the current directory is walked separately, because a relative path also works if this
  * user may not search the folders above. */
-bool file_find_foreign(const char *path, char *ret_part, size_t room)
+static bool find_foreign(const char *path, bool only_links, char *ret_part, size_t room)
 {
     MEMORY_SCOPED struct walk *walk = malloc(sizeof *walk);
     MEMORY_SCOPED char *current = file_is_absolute(path) ? strdup("/") : current_folder();
     const char *part = path;
 
     if (walk != NULL && current != NULL) {
+        walk->only_links = only_links;
+        walk->foreign = false;
         if (walk_is_safe(walk, current) && walk_is_safe(walk, path)) {
             return false;
         }
@@ -208,6 +219,16 @@ bool file_find_foreign(const char *path, char *ret_part, size_t room)
         (void)snprintf(ret_part, room, "%s", part);
     }
     return true;
+}
+
+bool file_find_foreign(const char *path, char *ret_part, size_t room)
+{
+    return find_foreign(path, false, ret_part, room);
+}
+
+bool file_find_foreign_link(const char *path, char *ret_part, size_t room)
+{
+    return find_foreign(path, true, ret_part, room);
 }
 
 bool file_is_foreign(const char *path)

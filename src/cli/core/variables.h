@@ -7,9 +7,15 @@
 
 #include "client/quadhsm.h"
 
+#define CONFIG_VARIABLE "QUADHSM_CONFIG"
+#define PIN_VARIABLE "QUADHSM_PIN_FILE"
+#define PASSWORD_VARIABLE "QUADHSM_PASSWORD_FILE"
 #define PARTITION_VARIABLE "QUADHSM_PARTITION"
 #define DEV_PARTITION "dev" /* the partition of `quadhsm dev` */
 #define DEV_HOME_VARIABLE "QUADHSM_DEV_HOME"
+#define DEV_LOCK "quadhsm-dev.lock" /* marks that folder */
+/* The nodes of `quadhsm dev` that have keys: X(name, region). */
+#define DEV_QUAD(X) X("alpha", "east") X("beta", "east") X("gamma", "west") X("delta", "west")
 /* The file with the token of `quadhsm dev --token-file`. Only that command's own steps get it. */
 #define DEV_STEP_TOKEN_VARIABLE "QUADHSM_DEV_STEP_TOKEN"
 

@@ -63,16 +63,25 @@ int outfile_new_replace(struct staged *file, const struct output *output)
     return report(file, output, staged_commit(file, true));
 }
 
+static const char *explain_foreign(const char *part)
+{
+    return explain_text(
+        "%s is not safe, because another user could have put it there: use a folder of your own",
+        part);
+}
+
 const char *outfile_explain_foreign(const char *path)
 {
     char part[PART_ROOM];
 
-    if (!file_find_foreign(path, part, sizeof part)) {
-        return NULL;
-    }
-    return explain_text(
-        "%s is not safe, because another user could have put it there: use a folder of your own",
-        part);
+    return file_find_foreign(path, part, sizeof part) ? explain_foreign(part) : NULL;
+}
+
+const char *outfile_explain_foreign_link(const char *path)
+{
+    char part[PART_ROOM];
+
+    return file_find_foreign_link(path, part, sizeof part) ? explain_foreign(part) : NULL;
 }
 
 int outfile_open_stream(const struct output *output, const char *path, int *fd)

@@ -25,5 +25,7 @@ int outfile_open_stream(const struct output *output, const char *path, int *fd);
 /* If file_is_foreign(@path), the detail that names the offending part. Otherwise NULL.
  * Owns: as explain_text(). */
 const char *outfile_explain_foreign(const char *path);
+/* The same for file_find_foreign_link(). */
+const char *outfile_explain_foreign_link(const char *path);
 
 #endif

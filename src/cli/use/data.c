@@ -14,24 +14,14 @@
 #include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/os/stream.h"
-#include "base/os/system.h"
 #include "base/os/terminal.h"
 #include "base/utf8.h"
+#include "cli/core/outrule.h"
 #include "crypto/pki/pki.h"
 
 static int fail_errno(const struct output *output, const char *verb, const char *name)
 {
     return output_fail(output, err_from_errno(errno), strerror(errno), "%s %s", verb, name);
-}
-
-/* Does @path name the file with this @status? "-" is standard input. */
-static bool names_file(const char *path, const struct stat *status)
-{
-    int fd = path != NULL ? stream_descriptor(path, STDIN_FILENO) : -1;
-    struct stat other;
-
-    return path != NULL && (fd >= 0 ? fstat(fd, &other) : stat(path, &other)) == 0 &&
-           other.st_dev == status->st_dev && other.st_ino == status->st_ino;
 }
 
 /* ---- input ---- */
@@ -184,26 +174,6 @@ int data_in_keep(struct data_in *in, uint64_t size_max, struct use_source *ret_s
 
 /* ---- opening the output ---- */
 
-static int check_unread(struct cli *cli, const struct data_in *in, const struct stat *status)
-{
-    static const char *const options[] = {"pin-file", "user-key", "config"};
-    static const char *const variables[] = {"QUADHSM_PIN_FILE", "QUADHSM_CONFIG"};
-    struct stat input;
-    bool is_read = in != NULL && fstat(in->fd, &input) == 0 && input.st_dev == status->st_dev &&
-                   input.st_ino == status->st_ino;
-
-    for (size_t i = 0; i < sizeof(options) / sizeof(options[0]); i++) {
-        is_read = is_read || names_file(options_maybe_text(&cli->options, options[i]), status);
-    }
-    for (size_t i = 0; i < sizeof(variables) / sizeof(variables[0]); i++) {
-        is_read = is_read || names_file(system_variable(variables[i]), status);
-    }
-    return is_read && (S_ISREG(status->st_mode) || S_ISBLK(status->st_mode))
-               ? output_misuse(&cli->output, "the output is a file that this command reads; name "
-                                             "another file with --out")
-               : EXIT_DONE;
-}
-
 /* @old is NULL if the file does not exist. */
 static int open_file(struct data_out *out, const struct stat *old)
 {
@@ -252,8 +222,7 @@ static int open_stream(struct data_out *out, const char *path)
     return out->terminal ? hold(out) : EXIT_DONE;
 }
 
-int data_out_open(struct cli *cli, const struct data_in *in, unsigned flags,
-                  struct data_out *ret_out)
+int data_out_open(struct cli *cli, unsigned flags, struct data_out *ret_out)
 {
     const char *given = options_text(&cli->options, "out");
     const char *path = given != NULL ? given : "-";
@@ -276,7 +245,7 @@ int data_out_open(struct cli *cli, const struct data_in *in, unsigned flags,
         errno = EISDIR;
         return fail_errno(&cli->output, "writing", path);
     }
-    status = check_unread(cli, in, &old);
+    status = outrule_check_replace(cli, path, &old);
     if (status != EXIT_DONE) {
         return status;
     }

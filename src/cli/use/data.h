@@ -59,10 +59,9 @@ struct data_out {
     uint64_t size;      /* bytes written */
 };
 
-/* Open --out. This refuses a file that the command reads, such as @in, which may be NULL. A regular
- * file changes only in data_out_commit(). Owns: data_out_close(), whatever was returned. */
-int data_out_open(struct cli *cli, const struct data_in *in, unsigned flags,
-                  struct data_out *ret_out);
+/* Open --out, unless core/outrule.h forbids it. A regular file changes only in data_out_commit().
+ * Owns: data_out_close(), whatever was returned. */
+int data_out_open(struct cli *cli, unsigned flags, struct data_out *ret_out);
 void data_out_close(struct data_out *out);
 /* Is it impossible to see written bytes before the commit, even if the command is killed? */
 bool data_out_is_hidden(const struct data_out *out);

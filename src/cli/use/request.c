@@ -385,7 +385,7 @@ int use_run_request(struct cli *cli)
     int status = read_options(cli, &draft);
 
     if (status == EXIT_DONE) {
-        status = data_out_open(cli, NULL, DATA_TEXT, &out);
+        status = data_out_open(cli, DATA_TEXT, &out);
     }
     if (status == EXIT_DONE) {
         status = usekey_open(cli, CKF_SIGN, &draft.key);

@@ -126,7 +126,7 @@ int use_run_public(struct cli *cli)
     SCOPED(usekey_close) struct usekey key = {.cli = NULL};
     struct bytes der = {0};
     SCOPED(data_out_close) struct data_out out = {.file = {.fd = -1}, .fd = -1};
-    int status = data_out_open(cli, NULL, DATA_TEXT, &out);
+    int status = data_out_open(cli, DATA_TEXT, &out);
 
     if (status == EXIT_DONE) {
         status = usekey_open(cli, 0, &key);
@@ -213,7 +213,7 @@ static int run_random(struct cli *cli)
     if (hex && base64) {
         return output_misuse(&cli->output, "give --hex or --base64, not both");
     }
-    status = data_out_open(cli, NULL, DATA_PRIVATE | (hex || base64 ? DATA_TEXT : 0), &out);
+    status = data_out_open(cli, DATA_PRIVATE | (hex || base64 ? DATA_TEXT : 0), &out);
     if (status == EXIT_DONE) {
         status = cli_open(cli);
     }

@@ -138,7 +138,7 @@ int use_run_uri(struct cli *cli)
     SCOPED(data_out_close) struct data_out out = {.file = {.fd = -1}, .fd = -1};
     unsigned char der[DER_ROOM];
     char uri[URI_ROOM] = "";
-    int status = data_out_open(cli, NULL, DATA_TEXT, &out);
+    int status = data_out_open(cli, DATA_TEXT, &out);
 
     if (status == EXIT_DONE) {
         status = check_replaceable(cli, &out);

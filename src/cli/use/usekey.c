@@ -468,7 +468,7 @@ int usekey_filter(struct cli *cli, CK_FLAGS use, unsigned flags,
     int status = data_in_open(cli, "in", &in);
 
     if (status == EXIT_DONE) {
-        status = data_out_open(cli, &in, flags, &out);
+        status = data_out_open(cli, flags, &out);
     }
     if (status == EXIT_DONE) {
         status = usekey_open(cli, use, &key);

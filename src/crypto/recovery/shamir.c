@@ -11,7 +11,6 @@
 
 #define HEAD_SIZE PAPER_DATA_SIZE
 #define VALUE_SIZE RECOVERY_SECRET_SIZE
-#define PLACE_MARK 'S' /* tells a share's lines from those of a whole secret */
 
 _Static_assert(HEAD_SIZE == 3 + RECOVERY_ID_SIZE, "the first line has the head");
 _Static_assert(HEAD_SIZE + VALUE_SIZE == SHAMIR_SHARE_SIZE, "a share");
@@ -157,7 +156,7 @@ void shamir_place(unsigned line, const uint8_t *head, uint8_t ret_place[PAPER_PL
 {
     memset(ret_place, 0, PAPER_PLACE_SIZE);
     ret_place[0] = (uint8_t)line;
-    ret_place[PAPER_PLACE_SIZE - 1] = PLACE_MARK;
+    ret_place[PAPER_PLACE_SIZE - 1] = SHAMIR_PLACE_MARK;
     if (line > 1) {
         memcpy(ret_place + 1, head, HEAD_SIZE);
     }

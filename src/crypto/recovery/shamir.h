@@ -51,6 +51,8 @@ QH_RESULT shamir_make(enum shamir_kind kind, const struct secret *secret, unsign
 /* Read the head of a share. Errors: QH_EMALFORMED. */
 QH_RESULT shamir_look(struct bytes share, struct shamir_head *ret_head);
 
+#define SHAMIR_PLACE_MARK 'S' /* ends a place, to tell a share's lines from a whole secret's */
+
 /* What the check of line @line covers, from 1 (crypto/recovery/paper.h). The first line needs no
  * @head. */
 void shamir_place(unsigned line, const uint8_t *head, uint8_t ret_place[PAPER_PLACE_SIZE]);

@@ -106,6 +106,11 @@ bool file_find_foreign(const char *path, char *ret_part, size_t room)
     return file_is_foreign(path);
 }
 
+bool file_find_foreign_link(const char *path, char *ret_part, size_t room)
+{
+    return file_find_foreign(path, ret_part, room);
+}
+
 void file_make_folder(const char *path)
 {
     MEMORY_SCOPED char *folder = file_folder(path);
