@@ -158,6 +158,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/dev/folder.c \
 	src/cli/dev/gateway.c \
 	src/cli/dev/layout.c \
+	src/cli/dev/switch.c \
 	src/cli/foreign/module.c src/cli/foreign/module.h \
 	src/cli/foreign/module_key.c \
 	src/cli/foreign/module_use.c \

@@ -89,6 +89,9 @@ static void overview_print_all(FILE *file)
             (void)fprintf(file, "%s  quadhsm %-10s %s\n",
                           at->heading != NULL || !is_one_command(at - 1) ? "\n" : "", at->name,
                           at->commands->summary);
+            for (const struct command *more = at->commands + 1; more->run != NULL; more++) {
+                (void)fprintf(file, "  quadhsm %s %-6s %s\n", at->name, more->name, more->summary);
+            }
         } else {
             print_commands(at, " ", file);
         }
@@ -273,7 +276,9 @@ static int run_group(const struct group *group, int count, char **words,
     const struct command *command = groups_find_command(group, "");
     const struct old_command *old;
 
-    if (command != NULL) { /* the group has one command, and no name for it */
+    /* A command without a name gets all words that name no other command of its group. */
+    if (command != NULL &&
+        (count == 0 || words[0][0] == '\0' || groups_find_command(group, words[0]) == NULL)) {
         return run_command(command, NULL, count, words, output);
     }
     if (count == 0) {

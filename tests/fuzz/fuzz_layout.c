@@ -11,9 +11,11 @@ static void check(const struct layout *layout)
     json_t *json = layout_to_json(layout);
     struct layout again;
 
-    QH_ASSERT(layout->node_count == 1 || layout->node_count == DEV_NODES_MAX);
+    QH_ASSERT(layout->node_count == 1 || layout->node_count == DEV_NODES_QUAD ||
+              layout->node_count == DEV_NODES_MAX);
     QH_ASSERT(layout->survivor >= LAYOUT_NO_SURVIVOR);
     QH_ASSERT(layout->survivor < (int)layout->node_count);
+    QH_ASSERT(layout->survivor < (int)DEV_NODES_QUAD);
     for (unsigned i = 0; i < layout->node_count * DEV_PORTS; i++) {
         unsigned port = layout->ports[i / DEV_PORTS][i % DEV_PORTS];
 

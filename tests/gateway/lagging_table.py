@@ -236,8 +236,8 @@ NO_CASE = {
     "it asks only Kubernetes and the probe ports": "cluster roll",
     "it runs again each minute, and the twin test has its requests": "issuer refresh",
     "it acts on one machine, or on a stopped node": """
-        backup restore, cluster prepare, cluster recover, dev, node clear-crashes, node init, node join, node rekey, node unlock,
-        zeroize node""",
+        backup restore, cluster prepare, cluster recover, dev, dev start, dev stop, node clear-crashes, node init, node join,
+        node rekey, node unlock, zeroize node""",
     "it chooses nothing: it makes something new, or sends its argument as it is": """
         backup copy, backup handed-out, backup record, backup secret, bench, cluster freeze, cluster monitor, cluster token,
         role reset, zeroize cluster""",

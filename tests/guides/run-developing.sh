@@ -9,22 +9,22 @@ in_first_shell() { # SCRIPT
 }
 
 # The shell of `quadhsm dev` hands out its environment, and stays until descriptor 3 is closed.
-gateway_start() {
+shell_start() { # WORDS
     mkfifo typed
-    guide_sh 'dev --gateway' <typed >gateway.log 2>&1 &
+    guide_sh "$1" <typed >shell.log 2>&1 &
     shell=$!
     exec 3>typed
-    echo 'export -p >new.env && mv new.env gateway.env' >&3
-    soon test -e gateway.env
+    echo 'export -p >new.env && mv new.env shell.env' >&3
+    soon test -e shell.env
 }
 
 # shellcheck source=/dev/null
 in_that_shell() ( # COMMAND...
-    . ./gateway.env && "$@"
+    . ./shell.env && "$@"
 )
 
 guide_open doc/guides/developing.md
-run gateway_start
+run shell_start 'dev --gateway'
 check "in the shell with a gateway, a key is made" in_that_shell guide_sh '--name app'
 check "and curl encrypts with it" prints '"vault:v1:' in_that_shell guide_sh curl
 exec 3>&-
@@ -43,11 +43,16 @@ check "a signal stops the cluster" process_stop dev
 check "the script for CI starts it again, with the key" prints 'P-256' sh ci.sh
 check "and stops it" test ! -e hsm/env
 
-process_start dev quadhsm dev --dir hsm --quad
-run process_soon dev test -e hsm/env
-check "a node of a quad is killed" guide_sh 'kill -KILL'
-check "the status shows it" soon prints 'alpha unreachable' guide_sh 'quadhsm status'
-run guide_sh 'kill -USR1'
-check "the signal restarts the node" soon prints '4 of 4 voters' guide_sh 'quadhsm status'
+rm typed shell.env
+run shell_start 'dev --quad --witness'
+for words in '--name before' 'dev stop east' '--name meanwhile'; do
+    check "with a witness: $words" in_that_shell guide_sh "$words"
+done
+check "the status names the lost region" soon prints 'region east unreachable' in_that_shell guide_sh 'quadhsm status'
+for words in 'dev stop gamma' 'key sign before' 'quadhsm dev start' 'key show meanwhile'; do
+    check "and then: $words" in_that_shell guide_sh "$words"
+done
+exec 3>&-
+check "that cluster also ends with the shell" wait "$shell"
 guide_close
 finish

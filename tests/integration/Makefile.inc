@@ -11,6 +11,7 @@ INTEGRATION = \
 	tests/integration/run-dates.sh \
 	tests/integration/run-debian.sh \
 	tests/integration/run-dev-listen.sh \
+	tests/integration/run-dev-shell.sh \
 	tests/integration/run-failover.sh \
 	tests/integration/run-fleet.sh \
 	tests/integration/run-forged.sh \

@@ -162,6 +162,7 @@ mkdir -p "$dir" && echo precious >"$dir/notes"
 dev_start dev --dir "$dir"
 run dev_await dev "$dir"
 check "the environment is all that a key command needs" with "$dir" "$quadhsm" key generate --type ec:P-256 --label site
+check "or a command for the node" prints '^node +alpha' with "$dir" "$quadhsm" node status
 check_refused "a second command on the folder is refused" 1 'in use' "$quadhsm" dev --dir "$dir"
 guide_script() { # DIR: what the guide's script knows as hsm
     ln -sfn "$1" hsm && PATH=$(dirname "$quadhsm"):$PATH \

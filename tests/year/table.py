@@ -165,6 +165,8 @@ EXEMPT = {
     "deploy restart": "it needs hosts with ssh, which tests/deploy/ has",
     "deploy upgrade": "it needs hosts with ssh and systemd, which tests/package/ has",
     "dev": "it makes another cluster",
+    "dev start": "it acts only on the cluster of `quadhsm dev`",
+    "dev stop": "it acts only on the cluster of `quadhsm dev`",
     "completion": "it only prints a script",
     "login": "it only keeps a ticket in a file, which gives no more than its password",
     "node clear-crashes": "no node of the year crashes by its own fault",

@@ -227,7 +227,8 @@ int cluster_run_unlock_shares(struct cli *cli)
 
 /* ---- this machine's node ---- */
 
-/* A node whose unlock method is member has no passphrase. It asks the other nodes at once. */
+/* A node whose unlock method is member has no passphrase. It asks the other nodes at once. A
+ * node that is ready refuses any passphrase, so the user is not asked for one. */
 static int unlock_without_shares(struct cli *cli)
 {
     SECRET_SCOPED struct secret *passphrase = NULL;
@@ -235,7 +236,9 @@ static int unlock_without_shares(struct cli *cli)
     Quadhsm__NodeUnlock unlock = {0};
     int status = cli_given(cli, "passphrase-file") ? EXIT_DONE : cli_ask_node_state(cli, &state);
 
-    if (status == EXIT_DONE && (state == NULL || strcmp(state->node->unlock, "member") != 0)) {
+    if (status == EXIT_DONE &&
+        (state == NULL || (strcmp(state->node->unlock, "member") != 0 &&
+                           state->node->readiness != QUADHSM__READINESS__READINESS_READY))) {
         status = cli_password(cli, "passphrase-file", "passphrase of this node", false,
                               PASSWORD_SIZE_MIN, &passphrase);
     }

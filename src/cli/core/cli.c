@@ -11,7 +11,6 @@
 #include "base/role.h"
 #include "base/text.h"
 #include "cli/core/variables.h"
-#include "cli/term/password.h"
 #include "client/core/error.h"
 #include "client/api/client.h"
 #include "client/cluster/handle.h"
@@ -143,28 +142,6 @@ int cli_warn_of_utf16(const struct cli *cli, const char *prompt, const struct se
                    prompt);
     }
     return EXIT_DONE;
-}
-
-int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
-                 size_t size_min, struct secret **ret_password)
-{
-    struct password_ask ask = {
-        .file = options_text(&cli->options, option),
-        .option = option,
-        .prompt = prompt,
-        .fresh = fresh,
-        .size_min = size_min,
-    };
-    char detail[PASSWORD_DETAIL_ROOM];
-    int status = ask.file == NULL ? cli_reach(cli) : EXIT_DONE;
-    enum qh_err err;
-
-    if (status != EXIT_DONE) {
-        return status;
-    }
-    err = password_get(&ask, ret_password, detail);
-    return err == QH_OK ? cli_warn_of_utf16(cli, prompt, *ret_password)
-                        : output_fail(&cli->output, err, detail, "reading the %s", prompt);
 }
 
 ProtobufCBinaryData cli_borrow(struct secret *secret)

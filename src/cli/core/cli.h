@@ -135,8 +135,11 @@ int cli_warn_of_utf16(const struct cli *cli, const char *prompt, const struct se
  * QUADHSM_PASSWORD_FILE for the security officer, QUADHSM_PIN_FILE for co. NULL if it is not set.
  */
 const char *cli_role_variable(int role);
-/* Like cli_password() for the present shared password of @role, with that variable as the default
- * of @option. */
+/* For messages: that variable, or else the file of `quadhsm dev` with the PIN of po or cu. NULL if
+ * neither applies. */
+const char *cli_role_origin(const struct cli *cli, int role);
+/* Like cli_password() for the present shared password of @role, with that origin as the default of
+ * @option. */
 int cli_role_password(struct cli *cli, int role, const char *option, const char *prompt,
                       struct secret **ret_password);
 /* Log in as the cluster's security officer. With --user, log in as the security officer with this

@@ -19,11 +19,47 @@
 
 const char *cli_role_variable(int role)
 {
-    const char *name = role == QUADHSM__ROLE__ROLE_SO   ? "QUADHSM_PASSWORD_FILE"
-                       : role == QUADHSM__ROLE__ROLE_CO ? "QUADHSM_PIN_FILE"
+    const char *name = role == QUADHSM__ROLE__ROLE_SO   ? PASSWORD_VARIABLE
+                       : role == QUADHSM__ROLE__ROLE_CO ? PIN_VARIABLE
                                                         : NULL;
 
     return variables_file(name) != NULL ? name : NULL;
+}
+
+/* po and cu have no variable. Their files only take the place of the terminal, so a kept login
+ * comes first. A command may ask for a PIN before it opens its partition. */
+static const char *dev_pin_file(const struct cli *cli, int role)
+{
+    const char *partition = cli->freshness.partition_name;
+
+    if (role != QUADHSM__ROLE__ROLE_PO && role != QUADHSM__ROLE__ROLE_CU) {
+        return NULL;
+    }
+    partition = partition != NULL ? partition : options_maybe_text(&cli->options, "partition");
+    return variables_dev_pin(partition != NULL ? partition : variables_partition(),
+                             cli_role_word(role));
+}
+
+const char *cli_role_origin(const struct cli *cli, int role)
+{
+    return cli_role_variable(role) != NULL ? cli_role_variable(role) : dev_pin_file(cli, role);
+}
+
+/* @origin says where the file of @ask comes from, and is NULL for an option or the terminal. */
+static int read_password(struct cli *cli, const struct password_ask *ask, const char *origin,
+                         struct secret **ret_password)
+{
+    char detail[PASSWORD_DETAIL_ROOM];
+    int status = ask->file == NULL ? cli_reach(cli) : EXIT_DONE;
+    enum qh_err err;
+
+    if (status != EXIT_DONE) {
+        return status;
+    }
+    err = password_get(ask, ret_password, detail);
+    return err == QH_OK ? cli_warn_of_utf16(cli, ask->prompt, *ret_password)
+                        : output_fail(&cli->output, err, detail, "reading the %s%s%s", ask->prompt,
+                                      origin != NULL ? " from " : "", origin != NULL ? origin : "");
 }
 
 int cli_role_password(struct cli *cli, int role, const char *option, const char *prompt,
@@ -31,27 +67,37 @@ int cli_role_password(struct cli *cli, int role, const char *option, const char 
 {
     const char *variable = cli_role_variable(role);
     struct password_ask ask = {
-        .file = variables_file(variable),
+        .file = options_text(&cli->options, option),
         .option = option,
         .prompt = prompt,
         .size_min = role == QUADHSM__ROLE__ROLE_SO ? PASSWORD_SIZE_MIN : PIN_SIZE_MIN,
     };
-    char detail[PASSWORD_DETAIL_ROOM];
-    enum qh_err err;
 
-    if (variable == NULL || cli_given(cli, option)) {
-        return cli_password(cli, option, prompt, false, ask.size_min, ret_password);
+    if (ask.file != NULL) {
+        return read_password(cli, &ask, NULL, ret_password);
     }
+    ask.file = variable != NULL ? variables_file(variable) : dev_pin_file(cli, role);
     /* The command line must show what consumes standard input, which may also carry data. */
-    if (stream_descriptor(ask.file, STDIN_FILENO) == STDIN_FILENO) {
+    if (variable != NULL && stream_descriptor(ask.file, STDIN_FILENO) == STDIN_FILENO) {
         return output_misuse(&cli->output,
                              "%s names standard input; set it to a file, or give --%s -", variable,
                              option);
     }
-    err = password_get(&ask, ret_password, detail);
-    return err == QH_OK
-               ? cli_warn_of_utf16(cli, prompt, *ret_password)
-               : output_fail(&cli->output, err, detail, "reading the %s from %s", prompt, variable);
+    return read_password(cli, &ask, cli_role_origin(cli, role), ret_password);
+}
+
+int cli_password(struct cli *cli, const char *option, const char *prompt, bool fresh,
+                 size_t size_min, struct secret **ret_password)
+{
+    struct password_ask ask = {
+        .file = options_text(&cli->options, option),
+        .option = option,
+        .prompt = prompt,
+        .fresh = fresh,
+        .size_min = size_min,
+    };
+
+    return read_password(cli, &ask, NULL, ret_password);
 }
 
 /* ---- the partition ---- */

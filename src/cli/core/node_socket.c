@@ -30,6 +30,9 @@ static int find_control(struct cli *cli, char **ret_path)
     enum qh_err err;
 
     cli->output.local = true;
+    if (path == NULL && config_path == NULL) {
+        path = variables_dev_socket();
+    }
     if (path == NULL && config_path == NULL && access(CONFIG_DEFAULT, F_OK) != 0) {
         path = CONTROL_DEFAULT;
     }

@@ -1,6 +1,7 @@
 /* Reads the variables that stand in for options. See variables.h. */
 #include "cli/core/variables.h"
 
+#include <fcntl.h>
 #include <limits.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,6 +9,8 @@
 
 #include "base/os/file.h"
 #include "base/os/system.h"
+#include "base/text.h"
+#include "cli/core/control.h"
 #include "cli/term/scoped.h"
 #include "client/cluster/handle.h"
 
@@ -75,4 +78,55 @@ const char *variables_partition(void)
 const char *variables_dev_token(void)
 {
     return at_dev_cluster ? variable_text(DEV_STEP_TOKEN_VARIABLE) : NULL;
+}
+
+const char *variables_dev_home(void)
+{
+    return variable_text(DEV_HOME_VARIABLE);
+}
+
+const char *variables_dev_pin(const char *partition, const char *role)
+{
+    static char path[PATH_MAX];
+
+    path[0] = '\0';
+    return at_dev_cluster && partition != NULL && strcmp(partition, DEV_PARTITION) == 0 &&
+                   text_append(path, sizeof path, "%s/%s.pin", variables_dev_home(), role)
+               ? path
+               : NULL;
+}
+
+static const char *first_running_node(const char *home)
+{
+#define NAME_OF(name, region) name,
+    static const char *const names[] = {DEV_QUAD(NAME_OF)};
+#undef NAME_OF
+
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        char path[PATH_MAX] = "";
+
+        if (text_append(path, sizeof path, "%s/%s.pid", home, names[i]) && file_exists(path)) {
+            return names[i];
+        }
+    }
+    return names[0];
+}
+
+/* A folder whose path is too long for a socket stays open, and is named by its descriptor. */
+const char *variables_dev_socket(void)
+{
+    static char path[CONTROL_PATH_ROOM];
+    const char *home = variables_dev_home(), *config = variable_text(CONFIG_VARIABLE);
+    const char *node;
+
+    if (home == NULL || config == NULL || !is_below(home, config)) {
+        return NULL;
+    }
+    node = first_running_node(home);
+    path[0] = '\0';
+    if (!text_append(path, sizeof path, "%s/%s/control.sock", home, node)) {
+        (void)snprintf(path, sizeof path, "/proc/self/fd/%d/%s/control.sock",
+                       open(home, O_RDONLY | O_CLOEXEC), node);
+    }
+    return path;
 }

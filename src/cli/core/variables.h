@@ -29,5 +29,13 @@ const char *variables_file(const char *name);
 const char *variables_partition(void);
 /* The file in DEV_STEP_TOKEN_VARIABLE. NULL unless the open client is one of `quadhsm dev`. */
 const char *variables_dev_token(void);
+/* The folder of `quadhsm dev`, or NULL if this shell has none. */
+const char *variables_dev_home(void);
+/* The file with the PIN that `quadhsm dev` has given to @role, such as "po", in @partition. NULL
+ * for any other cluster or partition. Owns: valid until the next call. */
+const char *variables_dev_pin(const char *partition, const char *role);
+/* The control socket of the first node of `quadhsm dev` that runs, or else of its first node. NULL
+ * unless QUADHSM_CONFIG names a client in its folder. Owns: valid until the next call. */
+const char *variables_dev_socket(void);
 
 #endif

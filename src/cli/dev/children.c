@@ -7,6 +7,7 @@
 
 #include "base/clock.h"
 #include "base/os/arguments.h"
+#include "base/os/folder.h"
 #include "base/os/tail.h"
 #include "cli/dev/dev.h"
 #include "base/os/daemon.h"
@@ -26,7 +27,7 @@ bool dev_is_stop_signal(int signal)
  * `nohup`. */
 void dev_catch_signals(struct dev *dev)
 {
-    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGCHLD};
+    static const int signals[] = {SIGINT, SIGTERM, SIGHUP, SIGQUIT, SIGUSR1, SIGCHLD, SIGIO};
     struct sigaction hangup;
 
     (void)sigemptyset(&dev->signals);
@@ -172,6 +173,28 @@ struct dev_text dev_title_of(const struct dev_node *node)
     return dev_format("%s %s", node->region != NULL ? "node" : "the", node->name);
 }
 
+struct dev_text dev_page_of(const struct dev_node *node)
+{
+    return dev_format("http://" DEV_HOST ":%u/", node->page_port);
+}
+
+bool dev_node_runs(const struct dev *dev, const struct dev_node *node)
+{
+    return folder_has(dev->home, dev_format("%s.pid", node->name).text);
+}
+
+const struct dev_node *dev_shown_node(const struct dev *dev)
+{
+    const struct dev_node *shown = NULL;
+
+    for (unsigned i = 0; i < dev->node_count; i++) {
+        if (dev_node_runs(dev, &dev->nodes[i]) && (shown == NULL || !dev->nodes[i].witness)) {
+            shown = &dev->nodes[i];
+        }
+    }
+    return shown;
+}
+
 int dev_start_node(struct dev *dev, struct dev_node *node)
 {
     struct dev_text config = dev_format("%s/node.yaml", node->name);
@@ -181,6 +204,7 @@ int dev_start_node(struct dev *dev, struct dev_node *node)
                                    : WORDS(dev->daemon, "--config", config.text);
     int status = start_child(dev, words, log.text, log.text, O_APPEND, &node->process);
 
+    node->stopped = false;
     return status == EXIT_DONE ? dev_folder_write(dev, pid.text, "%d\n", (int)node->process.pid)
                                : status;
 }
@@ -192,6 +216,13 @@ bool dev_reap_node(const struct dev *dev, struct dev_node *node)
     }
     (void)unlinkat(dev->home_fd, dev_format("%s.pid", node->name).text, 0);
     return true;
+}
+
+void dev_kill_node(const struct dev *dev, struct dev_node *node)
+{
+    process_kill(&node->process);
+    (void)unlinkat(dev->home_fd, dev_format("%s.pid", node->name).text, 0);
+    node->stopped = true;
 }
 
 int dev_fail_node(const struct dev *dev, const struct dev_node *node)
@@ -208,6 +239,13 @@ int dev_fail_node(const struct dev *dev, const struct dev_node *node)
     }
     return fail_with_log(dev, dev_format("%s.log", node->name).text,
                          dev_format("running %s", dev_title_of(node).text).text, why);
+}
+
+int dev_fail_return(const struct dev *dev, const struct dev_node *node)
+{
+    return fail_with_log(dev, dev_format("%s.log", node->name).text,
+                         dev_format("starting %s", dev_title_of(node).text).text,
+                         dev_node_runs(dev, node) ? "it does not answer" : "it has ended");
 }
 
 /* Nodes whose data is thrown away need no orderly stop. */

@@ -2,9 +2,9 @@
  *
  *   make     The folder has no layout.json, so nobody has used it. Everything is made anew.
  *   resume   All nodes start with their old ports.
- *   rebuild  A port is taken, or one node becomes a quad. Nodes that all have new addresses would
- *            not find each other, so the node with the newest log is recovered, and the others
- *            join it anew. layout.json names this survivor until the cluster is complete. */
+ *   rebuild  A port is taken, or the cluster grows. Nodes that all have new addresses would not
+ *            find each other, so the node with the newest log is recovered, and the others join it
+ *            anew. layout.json names this survivor until the cluster is complete. */
 #include <arpa/inet.h>
 #include <errno.h>
 #include <sodium.h>
@@ -15,22 +15,22 @@
 
 #include "base/clock.h"
 #include "base/os/folder.h"
+#include "base/os/thread.h"
 #include "base/text.h"
 #include "cli/core/ask.h"
 #include "cli/dev/dev.h"
 
 #define LAYOUT "layout.json"
 #define READY_POLL_MS 25u
+#define CATCH_UP_MS 15000u /* for a node that returns */
 #define SECRET_RANDOM_SIZE 12u
 
 #define SET_PIN(role) \
     "role", "init", "--partition", DEV_PARTITION, "--role", role, "--new-pin-file", role ".pin"
 
-static const struct dev_node quad_nodes[DEV_NODES_MAX] = {
-    {.name = "alpha", .region = "east"},
-    {.name = "beta", .region = "east"},
-    {.name = "gamma", .region = "west"},
-    {.name = "delta", .region = "west"},
+#define NODE_OF(node_name, node_region) {.name = (node_name), .region = (node_region)},
+static const struct dev_node all_nodes[DEV_NODES_MAX] = {
+    DEV_QUAD(NODE_OF){.name = "witness", .region = "north", .witness = true},
 };
 
 /* The path of a node's file below the home folder. */
@@ -56,7 +56,22 @@ static int write_layout(const struct dev *dev, int survivor)
                         : output_fail(&dev->cli->output, QH_ENOMEM, NULL, "writing " LAYOUT);
 }
 
-static int read_layout(struct dev *dev, int *ret_survivor)
+/* The file that remembers the port of a node's status page. It outlasts the node's data. */
+static struct dev_text page_file_of(const struct dev_node *node)
+{
+    return dev_format("%s.page.json", node->name);
+}
+
+/* Returns 0 unless the file @name has a port. */
+static unsigned remembered_port(const struct dev *dev, const char *name)
+{
+    JSON_SCOPED json_t *json = dev_folder_json(dev, name);
+    json_int_t port = cli_json_field(json, "port");
+
+    return port > 0 && port <= UINT16_MAX ? (unsigned)port : 0;
+}
+
+int dev_cluster_read(struct dev *dev, int *ret_survivor)
 {
     JSON_SCOPED json_t *json = dev_folder_json(dev, LAYOUT);
     struct layout layout;
@@ -67,7 +82,9 @@ static int read_layout(struct dev *dev, int *ret_survivor)
             "the file is damaged: remove its folder to begin without keys, or give another --dir",
             "reading %s/" LAYOUT, dev->home);
     }
+    memcpy(dev->nodes, all_nodes, sizeof all_nodes);
     for (unsigned i = 0; i < layout.node_count; i++) {
+        dev->nodes[i].page_port = remembered_port(dev, page_file_of(&dev->nodes[i]).text);
         memcpy(dev->nodes[i].ports, layout.ports[i], sizeof layout.ports[i]);
     }
     dev->node_count = layout.node_count;
@@ -77,10 +94,12 @@ static int read_layout(struct dev *dev, int *ret_survivor)
 
 /* ---- ports ---- */
 
-/* The socket stays open for the life of the process, and
- * never listens. So the kernel gives the port to nobody else, but a node can listen on it. */
-bool dev_reserve_port(const char *host, unsigned *port)
+/* Keep *@port of @host, or a free port if it is 0. Returns false with errno. The socket stays open
+ * for the life of the process, and never listens. So the kernel gives the port to nobody else, but
+ * a node can listen on it. This process could bind it a second time, so it notes its ports. */
+static bool reserve_port(const char *host, unsigned *port)
 {
+    static bool reserved[UINT16_MAX + 1];
     struct sockaddr_in address = {.sin_family = AF_INET,
                                   .sin_port = htons((uint16_t)*port),
                                   .sin_addr.s_addr = inet_addr(host)};
@@ -91,19 +110,34 @@ bool dev_reserve_port(const char *host, unsigned *port)
     if (fd < 0) {
         return false;
     }
-    if (setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
+    errno = EADDRINUSE;
+    if (reserved[*port] || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) != 0 ||
         bind(fd, (struct sockaddr *)&address, size) != 0 ||
         getsockname(fd, (struct sockaddr *)&address, &size) != 0) {
         (void)close(fd);
         return false;
     }
     *port = ntohs(address.sin_port);
+    reserved[*port] = true;
     return true;
+}
+
+int dev_choose_port(const struct dev *dev, const char *host, const char *name, unsigned *ret_port)
+{
+    unsigned port = remembered_port(dev, name);
+
+    port = port != 0 && reserve_port(host, &port) ? port : 0;
+    if (port == 0 && !reserve_port(host, &port)) {
+        return output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
+                           "finding a free port on %s", host);
+    }
+    *ret_port = port;
+    return dev_folder_write(dev, name, "{\"port\": %u}\n", port);
 }
 
 int dev_fix_port(const struct dev *dev, unsigned fixed, unsigned *ret_port)
 {
-    if (!dev_reserve_port(dev->listen, &fixed)) {
+    if (!reserve_port(dev->listen, &fixed)) {
         return output_fail(&dev->cli->output, QH_ECONFIG,
                            errno == EADDRINUSE
                                ? "it is in use: stop that program, or leave --listen out"
@@ -129,9 +163,10 @@ static int reserve_ports(struct dev *dev, bool *ret_changed)
     for (unsigned i = 0; i < count && status == EXIT_DONE; i++) {
         unsigned *port = &dev->nodes[i / DEV_PORTS].ports[i % DEV_PORTS];
 
-        if (dev->fixed_ports && i % DEV_PORTS == DEV_CLIENT_PORT) {
+        if (dev->fixed_ports && i % DEV_PORTS == DEV_CLIENT_PORT &&
+            !dev->nodes[i / DEV_PORTS].witness) {
             status = dev_fix_port(dev, DEV_CLIENT_PORT_FIXED + i / DEV_PORTS, port);
-        } else if (*port != 0 && !dev_reserve_port(host_of(dev, i), port)) {
+        } else if (*port != 0 && !reserve_port(host_of(dev, i), port)) {
             *port = 0;
         }
     }
@@ -140,10 +175,15 @@ static int reserve_ports(struct dev *dev, bool *ret_changed)
         unsigned *port = &dev->nodes[i / DEV_PORTS].ports[i % DEV_PORTS];
 
         *ret_changed |= *port == 0;
-        if (*port == 0 && !dev_reserve_port(host_of(dev, i), port)) {
+        if (*port == 0 && !reserve_port(host_of(dev, i), port)) {
             status = output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
                                  "finding a free port on " DEV_HOST);
         }
+    }
+    for (unsigned i = 0; i < dev->node_count && status == EXIT_DONE; i++) {
+        struct dev_node *node = &dev->nodes[i];
+
+        status = dev_choose_port(dev, DEV_HOST, page_file_of(node).text, &node->page_port);
     }
     return status;
 }
@@ -154,7 +194,7 @@ static int reserve_ports(struct dev *dev, bool *ret_changed)
  * node's working directory, which gives it a name that always fits and needs no escapes. */
 static const char *node_view_of_home(const struct dev *dev)
 {
-    bool plain = strlen(dev->home) + sizeof "/alpha/control.sock" <= CONTROL_PATH_ROOM;
+    bool plain = strlen(dev->home) + sizeof "/witness/control.sock" <= CONTROL_PATH_ROOM;
 
     for (const char *at = dev->home; *at != '\0'; at++) {
         plain = plain && *at >= ' ' && *at <= '~' && *at != '\'' && *at != '$';
@@ -165,18 +205,21 @@ static const char *node_view_of_home(const struct dev *dev)
 static int configure_node(const struct dev *dev, const struct dev_node *node)
 {
     const char *home = node_view_of_home(dev);
+    struct dev_text by_kind =
+        node->witness ? dev_format("role: witness\n")
+                      : dev_format("client:\n  listen: %s:%u\n  advertise: %s:%u\n"
+                                   "unlock:\n  method: file\n  file: '%s/%s/unlock.key'\n",
+                                   dev->listen, node->ports[DEV_CLIENT_PORT], dev->advertise,
+                                   node->ports[DEV_CLIENT_PORT], home, node->name);
 
     return dev_folder_write(dev, name_of(node, "node.yaml").text,
                             "# `quadhsm dev` writes this file at each start.\n"
                             "node: %s\nregion: %s\n"
                             "data: '%s/%s/data'\ncontrol: '%s/%s/control.sock'\n"
-                            "client:\n  listen: %s:%u\n  advertise: %s:%u\n"
                             "peer:\n  listen: " DEV_HOST ":%u\n"
-                            "unlock:\n  method: file\n  file: '%s/%s/unlock.key'\n",
+                            "metrics:\n  local: " DEV_HOST ":%u\n%s",
                             node->name, node->region, home, node->name, home, node->name,
-                            dev->listen, node->ports[DEV_CLIENT_PORT], dev->advertise,
-                            node->ports[DEV_CLIENT_PORT], node->ports[DEV_PEER_PORT], home,
-                            node->name);
+                            node->ports[DEV_PEER_PORT], node->page_port, by_kind.text);
 }
 
 /* There is no cache, which could hold the ports of an earlier start. */
@@ -186,7 +229,7 @@ int dev_configure_client(const struct dev *dev, const char *name, const char *mo
                       "ca: ca.crt\ncertificate: client.crt\nkey: client.key\n"
                       "endpoints:\n";
 
-    for (unsigned i = 0; i < dev->node_count; i++) {
+    for (unsigned i = 0; i < dev->node_count && !dev->nodes[i].witness; i++) {
         (void)text_append(text, sizeof text, "  - \"%s:%u\"\n", dev->host,
                           dev->nodes[i].ports[DEV_CLIENT_PORT]);
     }
@@ -250,7 +293,7 @@ static int check_node(const struct dev *dev, const struct dev_node *node)
     int status = require(dev, name_of(node, "data/identity").text,
                          dev_format("the data of node %s is missing: " RESTORE, node->name).text);
 
-    return status == EXIT_DONE
+    return status == EXIT_DONE && !node->witness
                ? require(dev, name_of(node, "unlock.key").text,
                          dev_format("the key of node %s is missing: " RESTORE, node->name).text)
                : status;
@@ -332,6 +375,13 @@ enum goal {
     GOAL_SERVES,  /* It votes, has a leader, and has applied the same log as the others. */
 };
 
+/* Does the node vote, and follow a leader that has a majority? */
+static bool takes_part(const Quadhsm__NodeState *state)
+{
+    return (state->readiness == QUADHSM__READINESS__READINESS_READY || state->drained) &&
+           state->member && state->leader[0] != '\0' && !state->alone && !state->no_quorum;
+}
+
 static bool has_reached(const struct dev *dev, const struct dev_node *node, enum goal goal,
                         uint64_t *index)
 {
@@ -347,9 +397,8 @@ static bool has_reached(const struct dev *dev, const struct dev_node *node, enum
     if (goal == GOAL_ANSWERS) {
         return true;
     }
-    return (state->readiness == QUADHSM__READINESS__READINESS_READY || state->drained) &&
-           state->member && state->leader[0] != '\0' && !state->alone && !state->no_quorum &&
-           state->applied_index == *index && knows_own_address(dev, node);
+    return takes_part(state) && state->applied_index == *index &&
+           (node->witness || knows_own_address(dev, node));
 }
 
 /* Wait until all nodes that run have reached @goal. */
@@ -388,6 +437,36 @@ int dev_cluster_await(struct dev *dev)
     return await(dev, GOAL_SERVES);
 }
 
+static bool majority_runs(const struct dev *dev)
+{
+    unsigned running = 0;
+
+    for (unsigned i = 0; i < dev->node_count; i++) {
+        running += dev_node_runs(dev, &dev->nodes[i]);
+    }
+    return 2 * running > dev->node_count;
+}
+
+/* The user may have locked or removed the node, so it is no failure if it never takes part. */
+int dev_cluster_await_return(const struct dev *dev, const struct dev_node *node)
+{
+    uint64_t start_ms = clock_monotonic_ms();
+
+    while (dev_node_runs(dev, node) && clock_monotonic_ms() < start_ms + DEV_WAIT_MS) {
+        ANSWER_SCOPED Quadhsm__Response *answer = NULL;
+        Quadhsm__NodeStatus status = {0};
+
+        if (ask_node(dev, node, CLI_OP(node_status, &status), CLI_RESULT(NODE), &answer) &&
+            (takes_part(answer->node) || clock_monotonic_ms() >= start_ms + CATCH_UP_MS ||
+             (answer->node->readiness == QUADHSM__READINESS__READINESS_READY &&
+              !majority_runs(dev)))) {
+            return EXIT_DONE;
+        }
+        thread_sleep_us(UINT64_C(1000) * READY_POLL_MS);
+    }
+    return dev_fail_return(dev, node);
+}
+
 /* ---- the three ways ---- */
 
 /* Start a node without data, and wait until it takes commands. */
@@ -407,7 +486,8 @@ static int join(struct dev *dev, struct dev_node *node)
 
     if (status == EXIT_DONE) {
         status = dev_run_step(dev, "making a token for a node",
-                              WORDS("cluster", "token", "--out", token.text, AS_SO));
+                              WORDS("cluster", "token", "--out", token.text, AS_SO,
+                                    node->witness ? "--witness" : NULL));
     }
     if (status == EXIT_DONE) {
         status = dev_run_step(
@@ -482,13 +562,14 @@ static int run_recover(struct dev *dev, const struct dev_node *node, bool show)
                : status;
 }
 
-/* By Raft's rule for elections, this node has all committed changes. */
+/* By Raft's rule for elections, this node has all committed changes. A witness cannot survive
+ * alone, and each majority has two other nodes. */
 static int choose_survivor(struct dev *dev, unsigned count, int *ret_survivor)
 {
     long long best_term = -1, best_index = -1;
     int status = EXIT_DONE;
 
-    for (unsigned i = 0; i < count && status == EXIT_DONE; i++) {
+    for (unsigned i = 0; i < count && !dev->nodes[i].witness && status == EXIT_DONE; i++) {
         JSON_SCOPED json_t *found = NULL;
         long long term, index;
 
@@ -526,18 +607,18 @@ static int rebuild(struct dev *dev, int survivor)
     return status == EXIT_DONE ? complete(dev) : status;
 }
 
-int dev_cluster_start(struct dev *dev, bool quad)
+int dev_cluster_start(struct dev *dev, unsigned node_count)
 {
     bool exists = folder_has(dev->home, LAYOUT), changed = false;
     int survivor = LAYOUT_NO_SURVIVOR;
     unsigned old_count;
     int status;
 
-    memcpy(dev->nodes, quad_nodes, sizeof quad_nodes);
+    memcpy(dev->nodes, all_nodes, sizeof all_nodes);
     dev->node_count = 1;
-    status = exists ? read_layout(dev, &survivor) : EXIT_DONE;
+    status = exists ? dev_cluster_read(dev, &survivor) : EXIT_DONE;
     old_count = dev->node_count;
-    dev->node_count = quad ? DEV_NODES_MAX : old_count;
+    dev->node_count = node_count > old_count ? node_count : old_count;
     status = status == EXIT_DONE ? reserve_ports(dev, &changed) : status;
     if (status != EXIT_DONE || !exists) {
         return status == EXIT_DONE ? make(dev) : status;

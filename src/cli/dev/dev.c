@@ -10,18 +10,26 @@
 #include "cli/local/installed.h"
 #include "config/address.h"
 
+/* Where clients reach the node. */
+static struct dev_text address_of(const struct dev *dev, const struct dev_node *node)
+{
+    return node->witness ? dev_format("serves no keys")
+                         : dev_format("%s:%u", dev->advertise, node->ports[DEV_CLIENT_PORT]);
+}
+
 static json_t *ready_json(const struct dev *dev, const char *env)
 {
     json_t *nodes = json_array(), *gateway = NULL;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
         const struct dev_node *node = &dev->nodes[i];
+        struct dev_text address = address_of(dev, node);
 
         (void)json_array_append_new(
             nodes,
-            json_pack("{s:s, s:s, s:o, s:i}", "node", node->name, "region", node->region, "address",
-                      json_sprintf("%s:%u", dev->advertise, node->ports[DEV_CLIENT_PORT]), "pid",
-                      (int)node->process.pid));
+            json_pack("{s:s, s:s, s:s?, s:i, s:b, s:s}", "node", node->name, "region", node->region,
+                      "address", node->witness ? NULL : address.text, "pid", (int)node->process.pid,
+                      "witness", node->witness, "page", dev_page_of(node).text));
     }
     if (dev->has_gateway) {
         gateway =
@@ -32,6 +40,24 @@ static json_t *ready_json(const struct dev *dev, const char *env)
     }
     return json_pack("{s:o, s:s, s:i, s:o, s:o*}", "env", cli_json_text(env), "partition",
                      DEV_PARTITION, "pid", (int)getpid(), "nodes", nodes, "gateway", gateway);
+}
+
+/* Say where the status page is, and how to try a failure. */
+static void invite(const struct dev *dev, bool beside_command)
+{
+    const struct dev_node *shown = dev_shown_node(dev);
+    struct dev_text lines[] = {
+        dev_format("status page: %s", shown != NULL ? dev_page_of(shown).text : "none"),
+        dev_format("to watch a failover, run `quadhsm dev stop %s`, and later `quadhsm dev start`",
+                   dev->node_count == DEV_NODES_MAX ? dev->nodes[0].region : dev->nodes[0].name)};
+
+    for (unsigned i = 0; i < (dev->node_count > 1 ? 2u : 1u); i++) {
+        if (beside_command) {
+            cli_notice(dev->cli, "%s", lines[i].text);
+        } else {
+            output_say(&dev->cli->output, "%s", lines[i].text);
+        }
+    }
 }
 
 /* The nodes are printed before DIR/env exists, and "ready" after it, so that a script can wait for
@@ -46,8 +72,8 @@ static int announce(const struct dev *dev)
     for (unsigned i = 0; i < dev->node_count; i++) {
         const struct dev_node *node = &dev->nodes[i];
 
-        output_say(output, "node %-5s  region %s  %s:%u  process %d", node->name, node->region,
-                   dev->advertise, node->ports[DEV_CLIENT_PORT], (int)node->process.pid);
+        output_say(output, "node %-7s  region %-5s  %-15s  process %d", node->name, node->region,
+                   address_of(dev, node).text, (int)node->process.pid);
     }
     if (dev->has_gateway) {
         output_say(output, "gateway     https://%s:%u  process %d", dev->advertise,
@@ -73,13 +99,10 @@ static int announce(const struct dev *dev)
         (void)fprintf(output->out,
                       "next, in another shell:\n"
                       "  . %s\n"
-                      "  quadhsm key generate --type ec:P-256 --label site\n",
+                      "  quadhsm key generate site\n",
                       quoted != NULL ? quoted : env);
     }
-    if (dev->node_count > 1) {
-        output_say(output, "kill a node to watch a failover; `kill -USR1 %d` starts it again",
-                   (int)getpid());
-    }
+    invite(dev, false);
     output_say(output, "Ctrl-C stops the cluster");
     (void)fflush(output->out);
     return EXIT_DONE;
@@ -97,20 +120,23 @@ static void tend(struct dev *dev, struct dev_node *node, bool restart)
     }
 }
 
-/* Note the children that have ended, and with @restart start them again. Returns how many nodes
- * run. */
-static unsigned tend_nodes(struct dev *dev, bool restart)
+/* Note the children that have ended, with @restart start them again, and obey orders. Returns
+ * whether a node runs, or waits for `quadhsm dev start`. */
+static bool tend_nodes(struct dev *dev, bool restart)
 {
-    unsigned running = 0;
+    bool needed = false;
 
     for (unsigned i = 0; i < dev->node_count; i++) {
         tend(dev, &dev->nodes[i], restart);
-        running += dev->nodes[i].process.state != PROCESS_DOWN;
     }
     if (dev->has_gateway) {
         tend(dev, &dev->gateway, restart);
     }
-    return running;
+    dev_switch_serve(dev);
+    for (unsigned i = 0; i < dev->node_count; i++) {
+        needed |= dev->nodes[i].process.state != PROCESS_DOWN || dev->nodes[i].stopped;
+    }
+    return needed;
 }
 
 static int serve(struct dev *dev)
@@ -119,7 +145,7 @@ static int serve(struct dev *dev)
     int signal = 0;
 
     while (status == EXIT_DONE && dev->stop_signal == 0) {
-        if (tend_nodes(dev, signal == SIGUSR1) == 0) {
+        if (!tend_nodes(dev, signal == SIGUSR1)) {
             return dev_fail_node(dev, &dev->nodes[0]);
         }
         signal = dev_pause(dev, PROCESS_FOREVER).si_signo;
@@ -137,6 +163,7 @@ static int serve_command(struct dev *dev, const char *const *words)
     if (status == EXIT_DONE && isatty(STDERR_FILENO)) {
         cli_notice(dev->cli, "the cluster is ready, for development only; it stops when %s ends",
                    words[0]);
+        invite(dev, true);
     }
     status = status == EXIT_DONE ? dev_start_command(dev, words, &command) : status;
     while (status == EXIT_DONE && !process_wait(&command, 0)) {
@@ -193,6 +220,13 @@ static int read_token(const struct dev *dev, struct secret **ret_token)
     return EXIT_DONE;
 }
 
+static unsigned wanted_nodes(const struct options *options)
+{
+    return options_flag(options, "witness") ? DEV_NODES_MAX
+           : options_flag(options, "quad")  ? DEV_NODES_QUAD
+                                            : 1;
+}
+
 static int run_dev(struct cli *cli)
 {
     struct dev dev = {.cli = cli,
@@ -229,11 +263,12 @@ static int run_dev(struct cli *cli)
     dev_catch_signals(&dev);
     status = dev_folder_open(&dev, options_text(&cli->options, "dir"));
     if (status == EXIT_DONE) {
-        status = dev_cluster_start(&dev, options_flag(&cli->options, "quad"));
+        status = dev_cluster_start(&dev, wanted_nodes(&cli->options));
     }
     if (status == EXIT_DONE && dev.has_gateway) {
         status = dev_gateway_start(&dev);
     }
+    status = status == EXIT_DONE ? dev_switch_listen(&dev) : status;
     if (status == EXIT_DONE) {
         status = command != NULL ? serve_command(&dev, command) : serve(&dev);
     }
@@ -245,6 +280,7 @@ static int run_dev(struct cli *cli)
 
 static const struct option_spec options[] = {
     OPT_FLAG("quad", "four nodes in two regions, instead of one"),
+    OPT_FLAG("witness", "a quad with a witness in a third region, which survives a region"),
     OPT_FLAG("gateway", "also run a gateway for the protocols of other products"),
     OPT_TEXT("dir", "DIR",
              "keep the cluster here, and write DIR/env (default: a temporary folder)"),
@@ -252,6 +288,11 @@ static const struct option_spec options[] = {
     OPT_TEXT("advertise", "HOST", "the name or address at which clients reach these ports"),
     OPT_TEXT("token-file", "FILE", "use this VAULT_TOKEN, for example of `printf qht_%043d 0`"),
     OPT_TEXT("daemon", "FILE", "the path of quadhsmd, if it is not found"),
+    OPT_END,
+};
+
+static const struct option_spec switch_options[] = {
+    OPT_TEXT("dir", "DIR", "the folder of `quadhsm dev --dir` (default: this shell's cluster)"),
     OPT_END,
 };
 
@@ -264,8 +305,9 @@ const struct command dev_commands[] = {
          "Starts nodes on free ports of 127.0.0.1, with a partition \"dev\", random PINs and a\n"
          "client. Needs no root, asks nothing, and stops the nodes when it ends. The same DIR\n"
          "gives the same keys again. Never use it for real keys, because all its secrets are\n"
-         "in that folder. SIGUSR1 starts the nodes that have ended again. Without COMMAND, it\n"
-         "ends with status 1 when its last node has ended.\n"
+         "in that folder. Each node serves a status page. `quadhsm dev stop` stops a node or a\n"
+         "region, and `quadhsm dev start` or SIGUSR1 starts it again. Without COMMAND, it ends\n"
+         "with status 1 when its last node has ended by itself.\n"
          "\n"
          "The shell file DIR/env exists while the cluster is ready. It sets QUADHSM_CONFIG,\n"
          "QUADHSM_PARTITION, QUADHSM_PIN_FILE and QUADHSM_PASSWORD_FILE for quadhsm, and\n"
@@ -279,5 +321,28 @@ const struct command dev_commands[] = {
      .example = "quadhsm dev -- make check",
      .options = options,
      .run = run_dev},
+    {.group = "dev",
+     .name = "start",
+     .arguments = "[NODE|REGION...]",
+     .arguments_max = OPTIONS_ARGUMENTS_MAX,
+     .summary = "Start stopped nodes of the throw-away cluster.",
+     .text =
+         "Without a name, starts all nodes that do not run. Waits until they answer, and up to\n"
+         "15 seconds until they follow a leader.",
+     .example = "quadhsm dev start east",
+     .options = switch_options,
+     .run = dev_switch_run_start},
+    {.group = "dev",
+     .name = "stop",
+     .arguments = "NODE|REGION...",
+     .arguments_min = 1,
+     .arguments_max = OPTIONS_ARGUMENTS_MAX,
+     .summary = "Kill a node or a region of the throw-away cluster.",
+     .text = "The nodes end without warning, as in a crash, and keep their data. A quad has alpha\n"
+             "and beta in the region east, and gamma and delta in west. The node witness is in\n"
+             "north. Ctrl-C, or the end of its COMMAND, ends `quadhsm dev` itself.",
+     .example = "quadhsm dev stop east",
+     .options = switch_options,
+     .run = dev_switch_run_stop},
     {.run = NULL},
 };

@@ -5,9 +5,10 @@
  *   DIR/quadhsm-dev/               the home folder: everything else
  *       quadhsm-dev.lock           marks the folder as this command's, and as in use
  *       layout.json                the nodes and their ports; written when the cluster is complete
+ *       dev.sock                   takes the orders of `dev stop` and `dev start`; as DIR/env
  *       so.password, {po,co,cu}.pin
  *       client/
- *       NODE/, NODE.log, NODE.pid
+ *       NODE/, NODE.log, NODE.pid, NODE.page.json
  *       gateway/, gateway.log, gateway.pid
  *
  * Functions that return an int return an exit status, and have reported what is wrong.
@@ -23,7 +24,8 @@
 #include "cli/core/variables.h"
 #include "hsm/bearer.h"
 
-#define DEV_NODES_MAX 4u
+#define DEV_NODES_QUAD 4u
+#define DEV_NODES_MAX 5u /* the quad, and then its witness */
 #define DEV_HOME "quadhsm-dev"
 #define DEV_HOST "127.0.0.1"
 #define DEV_CLIENT_PORT_FIXED 7600u /* with --listen; the other nodes of a quad follow */
@@ -33,6 +35,7 @@
 #define DEV_WAIT_MS 120000u
 
 /* Paths below the home folder. */
+#define DEV_SOCKET "dev.sock"
 #define DEV_GATEWAY "gateway"
 #define DEV_GATEWAY_CONFIG DEV_GATEWAY "/gateway.yaml"
 #define DEV_GATEWAY_TOKEN DEV_GATEWAY "/token"
@@ -55,8 +58,11 @@ enum dev_port { DEV_CLIENT_PORT, DEV_PEER_PORT, DEV_PORTS };
 /* A node, or the gateway, which has no region and no port for peers. */
 struct dev_node {
     const char *name, *region;
+    bool witness; /* It keeps a port for clients, but does not listen there. */
     unsigned ports[DEV_PORTS];
+    unsigned page_port;
     struct process process;
+    bool stopped; /* by `quadhsm dev stop`, since its last start */
 };
 
 struct dev {
@@ -75,6 +81,7 @@ struct dev {
     int home_fd; /* Children inherit its flock(), which so lasts until the last one has ended. */
     int lock_fd; /* Only this process holds its flock(). */
     struct process janitor;
+    int switch_fd; /* listens at DEV_SOCKET; -1 until the cluster is ready */
 
     sigset_t signals, old_mask;
     int stop_signal; /* the first signal that has asked the command to end; 0: none */
@@ -101,8 +108,8 @@ struct dev_text dev_path(const struct dev *dev, const char *name);
  * process cleans up if this process is killed.
  * Owns: the next two functions, whatever is returned. */
 int dev_folder_open(struct dev *dev, const char *dir);
-/* Remove DIR/env and the files with process ids. Another command on the folder is no longer
- * refused, and waits for dev_folder_close(). */
+/* Remove DIR/env, DEV_SOCKET and the files with process ids. Another command on the folder is no
+ * longer refused, and waits for dev_folder_close(). */
 void dev_folder_withdraw(struct dev *dev);
 /* Remove a temporary folder, or release a named one. All nodes must have ended. */
 void dev_folder_close(struct dev *dev);
@@ -131,13 +138,24 @@ int dev_interrupted(const struct dev *dev);
 
 /* Return "node alpha" or "the gateway". */
 struct dev_text dev_title_of(const struct dev_node *node);
+/* Return the URL of the node's status page. */
+struct dev_text dev_page_of(const struct dev_node *node);
+/* The node whose status page is offered: the last one that runs and is no witness, because a trial
+ * usually stops the first ones. Otherwise the witness if it runs, or else NULL. */
+const struct dev_node *dev_shown_node(const struct dev *dev);
+/* Does the node have a file with its process id? Any process may ask this. */
+bool dev_node_runs(const struct dev *dev, const struct dev_node *node);
 
 /* Start a node or the gateway. It is killed when this process ends. */
 int dev_start_node(struct dev *dev, struct dev_node *node);
 /* Returns true, once, when the node has ended. */
 bool dev_reap_node(const struct dev *dev, struct dev_node *node);
+/* Kill the node on request, and wait for its end. */
+void dev_kill_node(const struct dev *dev, struct dev_node *node);
 /* Report the end of a node, or that it does not get ready, with the last lines of its log. */
 int dev_fail_node(const struct dev *dev, const struct dev_node *node);
+/* The same in `quadhsm dev start`, which is not the parent of the node. */
+int dev_fail_return(const struct dev *dev, const struct dev_node *node);
 /* Stop the gateway and all nodes. */
 void dev_stop_nodes(struct dev *dev);
 
@@ -160,18 +178,31 @@ int dev_start_command(struct dev *dev, const char *const *words, struct process 
 
 /* ---- cluster.c ---- */
 
-/* Make the cluster, or start the one that the folder has, and wait until it is ready. A folder that
- * has a quad starts it also without @quad. */
-int dev_cluster_start(struct dev *dev, bool quad);
+/* Make the cluster, or start the one that the folder has, and wait until it is ready. It has at
+ * least @node_count nodes, and keeps all that the folder has. */
+int dev_cluster_start(struct dev *dev, unsigned node_count);
+/* Fill in the nodes of the cluster that the folder has. */
+int dev_cluster_read(struct dev *dev, int *ret_survivor);
+/* In `quadhsm dev start`: wait until the node answers, and briefly until it has caught up. */
+int dev_cluster_await_return(const struct dev *dev, const struct dev_node *node);
 /* Wait until all nodes that run have applied the same log. */
 int dev_cluster_await(struct dev *dev);
 
-/* Keep *@port of @host, or a free port if it is 0, for a child. Returns false with errno. */
-bool dev_reserve_port(const char *host, unsigned *port);
+/* Keep a port of @host for a child: the one that the file @name remembers, or else a free one. */
+int dev_choose_port(const struct dev *dev, const char *host, const char *name, unsigned *ret_port);
 /* Keep the port @fixed of --listen. */
 int dev_fix_port(const struct dev *dev, unsigned fixed, unsigned *ret_port);
 /* Write the client configuration @name with the nodes' ports, and with the lines @more. */
 int dev_configure_client(const struct dev *dev, const char *name, const char *more);
+
+/* ---- switch.c ---- */
+
+/* Listen at DEV_SOCKET. Each connection raises SIGIO. */
+int dev_switch_listen(struct dev *dev);
+/* Obey the orders that wait there. */
+void dev_switch_serve(struct dev *dev);
+int dev_switch_run_start(struct cli *cli);
+int dev_switch_run_stop(struct cli *cli);
 
 /* ---- gateway.c ---- */
 
@@ -183,7 +214,7 @@ int dev_gateway_start(struct dev *dev);
 #define LAYOUT_NO_SURVIVOR (-1)
 
 struct layout {
-    unsigned node_count; /* 1 or DEV_NODES_MAX */
+    unsigned node_count; /* 1, DEV_NODES_QUAD or DEV_NODES_MAX */
     int survivor; /* the index of the node that the others must join, or LAYOUT_NO_SURVIVOR */
     unsigned ports[DEV_NODES_MAX][DEV_PORTS];
 };

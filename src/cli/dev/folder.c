@@ -19,7 +19,6 @@
 #include "cli/local/installed.h"
 #include "client/api/credential.h"
 
-#define LOCK DEV_HOME ".lock"
 #define ENV "../env"
 #define ENV_MARK "# Written by `quadhsm dev`, which removes it when it ends."
 #define LOCK_POLL_MS 10u
@@ -109,13 +108,14 @@ static enum qh_err remove_if_pid(void *data, int dir_fd, const char *name)
     return QH_OK;
 }
 
-/* Remove DIR/env and the files with process ids. */
+/* Remove DIR/env, the socket and the files with process ids. */
 static void withdraw(const struct dev *dev)
 {
     if (dev->home_fd >= 0) {
         if (!has_foreign_env(dev->dir)) {
             (void)unlinkat(dev->home_fd, ENV, 0);
         }
+        (void)unlinkat(dev->home_fd, DEV_SOCKET, 0);
         (void)!folder_walk(dev->home_fd, remove_if_pid, NULL);
     }
 }
@@ -181,15 +181,17 @@ static void set_gateway(const struct dev *dev, struct env *env)
 /* The PIN leaves guarded memory on purpose, because PKCS#11 tools take no file. */
 static void set_all(const struct dev *dev, struct env *env)
 {
+    const struct dev_node *shown = dev_shown_node(dev);
     char path[PATH_MAX], pin[PIN_SIZE_MAX + 1];
 
     (void)fprintf(env->file, "%s\n", ENV_MARK);
-    set(env, "QUADHSM_CONFIG", dev_path(dev, "client/client.yaml").text);
+    set(env, CONFIG_VARIABLE, dev_path(dev, "client/client.yaml").text);
     set(env, "QUADHSM_PARTITION", DEV_PARTITION);
-    set(env, "QUADHSM_PIN_FILE", dev_path(dev, "co.pin").text);
-    set(env, "QUADHSM_PASSWORD_FILE", dev_path(dev, "so.password").text);
+    set(env, PIN_VARIABLE, dev_path(dev, "co.pin").text);
+    set(env, PASSWORD_VARIABLE, dev_path(dev, "so.password").text);
     set(env, DEV_HOME_VARIABLE, dev->home);
     set(env, "QUADHSM_DEV_PID", dev_format("%d", (int)getpid()).text);
+    set(env, "QUADHSM_DEV_PAGE", shown != NULL ? dev_page_of(shown).text : "");
     (void)file_read_line(dev_path(dev, "co.pin").text, pin, sizeof pin);
     set(env, "QUADHSM_PIN", pin);
     if (installed_module(path)) {
@@ -330,10 +332,10 @@ static int lock_home(struct dev *dev, int fd)
     struct stat status;
 
     if (fstat(fd, &status) != 0 || status.st_uid != geteuid() ||
-        (folder_walk(fd, refuse_any, NULL) != QH_OK && !folder_has(dev->home, LOCK))) {
+        (folder_walk(fd, refuse_any, NULL) != QH_OK && !folder_has(dev->home, DEV_LOCK))) {
         return refuse_foreign(dev, DEV_HOME);
     }
-    dev->lock_fd = openat(fd, LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
+    dev->lock_fd = openat(fd, DEV_LOCK, O_RDWR | O_CREAT | O_NOFOLLOW | O_CLOEXEC, 0600);
     if (dev->lock_fd >= 0 && lock_within(dev, dev->lock_fd, LOCK_GRACE_MS) &&
         lock_within(dev, fd, DEV_WAIT_MS)) {
         return EXIT_DONE;
@@ -384,7 +386,7 @@ int dev_folder_open(struct dev *dev, const char *dir)
 {
     int status;
 
-    dev->home_fd = dev->lock_fd = -1;
+    dev->home_fd = dev->lock_fd = dev->switch_fd = -1;
     status = dir != NULL ? make_named(dev, dir) : make_temporary(dev);
     if (status == EXIT_DONE) {
         status = open_home(dev);
@@ -396,8 +398,9 @@ int dev_folder_open(struct dev *dev, const char *dir)
 void dev_folder_withdraw(struct dev *dev)
 {
     withdraw(dev);
+    (void)close(dev->switch_fd);
     (void)close(dev->lock_fd);
-    dev->lock_fd = -1;
+    dev->lock_fd = dev->switch_fd = -1;
 }
 
 void dev_folder_close(struct dev *dev)

@@ -9,7 +9,6 @@
  *   azure.key, azure.crt        the identity that stands for the user "azure"
  *   xks.json                    the access key of the user "aws"; without it, both are made anew
  *   gateway.yaml, {,kmip-,xks-,azure-}port.json, kms.sock, token.chosen */
-#include <errno.h>
 #include <sodium.h>
 #include <string.h>
 #include <unistd.h>
@@ -205,19 +204,8 @@ static int prepare_tls(const struct dev *dev)
  * The file @name remembers it. With --listen, the port is @fixed unless that is 0. */
 static int choose_port(struct dev *dev, const char *name, unsigned fixed, unsigned *port)
 {
-    JSON_SCOPED json_t *json = dev_folder_json(dev, name);
-    json_int_t old = cli_json_field(json, "port");
-
-    if (dev->fixed_ports && fixed != 0) {
-        return dev_fix_port(dev, fixed, port);
-    }
-    *port = old > 0 && old <= UINT16_MAX ? (unsigned)old : 0;
-    *port = *port != 0 && dev_reserve_port(dev->listen, port) ? *port : 0;
-    if (*port == 0 && !dev_reserve_port(dev->listen, port)) {
-        return output_fail(&dev->cli->output, QH_ESYSTEM, strerror(errno),
-                           "finding a free port on " DEV_HOST);
-    }
-    return dev_folder_write(dev, name, "{\"port\": %u}\n", *port);
+    return dev->fixed_ports && fixed != 0 ? dev_fix_port(dev, fixed, port)
+                                          : dev_choose_port(dev, dev->listen, name, port);
 }
 
 static int add_kmip_user(struct dev *dev)

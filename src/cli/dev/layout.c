@@ -21,7 +21,8 @@ bool layout_from_json(const json_t *json, struct layout *ret_layout)
     long long survivor = cli_json_field(json, "survivor");
     struct layout layout = {.node_count = (unsigned)count, .survivor = (int)survivor};
 
-    if ((count != 1 && count != DEV_NODES_MAX) || survivor < LAYOUT_NO_SURVIVOR ||
+    if ((count != 1 && count != DEV_NODES_QUAD && count != DEV_NODES_MAX) ||
+        survivor < LAYOUT_NO_SURVIVOR || survivor >= (long long)DEV_NODES_QUAD ||
         survivor >= (long long)count) {
         return false;
     }

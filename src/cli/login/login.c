@@ -16,7 +16,7 @@
 #include "client/api/login_user.h"
 #include "client/cluster/handle.h"
 
-#define DOING_ROOM 80u
+#define DOING_ROOM 160u
 #define DETAIL_ROOM 1024u
 
 /* ---- users ---- */
@@ -90,7 +90,7 @@ static int person_prove(struct cli *cli, const struct login_person *person, Quad
 static const char *describe_shared(const struct cli *cli, int role, const char *option,
                                    char ret_text[DOING_ROOM])
 {
-    const char *variable = !cli_given(cli, option) ? cli_role_variable(role) : NULL;
+    const char *variable = !cli_given(cli, option) ? cli_role_origin(cli, role) : NULL;
 
     (void)snprintf(ret_text, DOING_ROOM, "logging in as %s%s%s", cli_role_name(role),
                    variable != NULL ? " with " : "", variable != NULL ? variable : "");

@@ -201,7 +201,7 @@ static void print_groups(FILE *file)
     }
 }
 
-/* Prints nothing for a group whose one command has no name. */
+/* Leaves out a command that has no name. */
 static void print_commands(const struct group *group, FILE *file)
 {
     for (const struct command *at = NULL; (at = groups_next_command(group, at)) != NULL;) {
@@ -218,7 +218,10 @@ static void complete_group(const struct group *group, int count, const char *con
     const struct command *command = groups_find_command(group, "");
     const struct old_command *old;
 
-    if (command != NULL) {
+    if (command != NULL && (count == 1 || groups_find_command(group, words[0]) == NULL)) {
+        if (count == 1 && words[0][0] != '-') {
+            print_commands(group, file);
+        }
         complete_command(command, count, words, file);
     } else if (count == 1 && words[0][0] == '-') {
         print_candidate("--", "help", "list the commands of this group", file);

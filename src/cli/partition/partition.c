@@ -305,11 +305,16 @@ static int send_init(struct cli *cli, struct quadhsm_token *token, const char *n
 {
     SECRET_SCOPED struct secret *pin = NULL;
     bool named = cli_given(cli, "user") || cli_given(cli, "user-key");
-    int status = named ? cli_login_token(cli, token, QUADHSM_PO)
-                       : cli_password(cli, "pin-file", unclaimed ? "new PIN of po" : "PIN of po",
-                                      unclaimed, PIN_SIZE_MIN, &pin);
+    int status;
     int err;
 
+    if (named) {
+        status = cli_login_token(cli, token, QUADHSM_PO);
+    } else if (unclaimed) {
+        status = cli_password(cli, "pin-file", "new PIN of po", true, PIN_SIZE_MIN, &pin);
+    } else {
+        status = cli_role_password(cli, QUADHSM__ROLE__ROLE_PO, "pin-file", "PIN of po", &pin);
+    }
     if (status != EXIT_DONE) {
         return status;
     }
