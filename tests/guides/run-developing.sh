@@ -36,7 +36,7 @@ check "make check has a cluster" prints '^[^q].*made-by-make' guide_sh 'make che
 run guide_in in_first_shell 'dev --dir hsm'
 run process_soon dev test -e hsm/env
 run guide_sh '. hsm/env'
-check "another shell makes a key" guide_sh '--label site'
+check "another shell makes a key" guide_sh 'generate site'
 check "pkcs11-tool finds it" prints 'label: +site' guide_sh pkcs11-tool
 check "a signal stops the cluster" process_stop dev
 { guide_text 'dev=$!' && echo 'quadhsm key show site'; } >ci.sh
