@@ -85,7 +85,7 @@ def judge(words: list[str], complete: bool) -> str:
 
 
 def texts_of(code: str) -> Iterator[str]:
-    for literal in re.findall(STRING, code_of(code)):
+    for literal in re.findall(STRING, re.sub(r'"\s*PRIu(?:32|64)\s*"', "u", code_of(code))):
         if "quadhsm" in literal:
             yield re.sub(r"\\(.)", lambda escape: "\n" if escape[1] == "n" else escape[1], literal[1:-1])
 

@@ -182,7 +182,7 @@ static void warn_of_certificate(const struct usekey *key, const struct quadhsm_o
             QUADHSM_OK &&
         found.count > 0) {
         cli_notice(key->cli, "warning: the label still has the certificate of the old version: "
-                             "import one for the new version with `quadhsm key import`");
+                             "import one for the new version with `quadhsm key import FILE`");
     }
 }
 

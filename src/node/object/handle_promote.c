@@ -71,7 +71,7 @@ static QH_RESULT check_against_last(const struct versions *versions, const struc
               "that to both";
     } else if (last != NULL && !is_current(versions, last, key)) {
         why = "the newest version has other uses, tags or attributes than the pending one: "
-              "compare them with quadhsm key show, and make the change to both";
+              "compare them with quadhsm key show KEY, and make the change to both";
     } else if (lacks_hmac(versions, head, key)) {
         why = "the pending version has no HMAC key: set --hmac off for this rotation";
     } else {
