@@ -194,14 +194,18 @@ in_dev() { "$quadhsm" dev --dir "$work/dev" -- sh -ec "cd '$work/secrets' && $1"
 run in_dev 'quadhsm backup secret --out recovery && quadhsm backup create backup && quadhsm cluster token --out token
 quadhsm cluster unlock-shares --need 2 --of 2 --out shares && quadhsm cluster prepare --cluster c --admin ann --nodes a,b --out c
 quadhsm gateway create gw --serve kmip --host localhost --make-certificate --out gw
+quadhsm cluster token --json >token.json
 quadhsm backup reseal backup --recovery recovery --out resealed --yes'
 grep -v '^#' "$work/secrets/shares/share-2.txt" | sed 's/$/\r/' >"$work/secrets/typed"
+tr - ' ' <"$work/secrets/recovery" >"$work/secrets/blanks" && tr -d - <"$work/secrets/recovery" >"$work/secrets/joined"
+cp "$work/secrets/gw/tls.key" "$work/secrets/gw/kmip.key"
 ln -s "$work/shop/client.key" "$work/secrets/link"
 # This client has no client.yaml beside its files.
 mkdir "$work/apart" && cp "$work"/admin/{ca.crt,client.crt,client.key} "$work/apart"
 cp "$work/admin/client.yaml" "$work/apart/other.yaml"
 precious=("$work"/apart/{ca.crt,client.crt,client.key,other.yaml} "$work"/shop/client.{key,yaml}
     "$work"/secrets/{recovery,backup,token,shares/share-1.txt,typed,link,gw/tls.key,resealed/so-password}
+    "$work"/secrets/{blanks,joined,token.json,gw/kmip.key}
     "$work"/secrets/c/{officer.password,nodes/a.join,nodes/a.unlock}
     "$work"/dev/quadhsm-dev/{po.pin,so.password,alpha/data/cmk})
 [ "$(id -u)" != 0 ] || precious+=("$work/dev/quadhsm-dev/alpha/unlock.key") # Its mode stops other users.
@@ -229,6 +233,8 @@ for row in "${out_rows[@]}"; do
         "$work"/shared/{link,link/,link/kept,theirs/link/new} "$work/own/new/below"
 done
 check "none of them has changed the cluster" test "$(changes)" = "$before"
+check "the key with which a user logs in is kept" keeps "key public key --partition apps --user ann --user-key $work/ordinary/pem" \
+    "$work/ordinary/pem"
 check "an own link in a shared folder is followed" q "key public key $co" --out "$work/shared/ours/public"
 mkdir -p "$work/home/.config/quadhsm" && sed -E "s,^(ca|certificate|key): \"?([a-z.]+)\"?,\1: $work/apart/\2," \
     "$work/admin/client.yaml" >"$work/home/.config/quadhsm/client.yaml"

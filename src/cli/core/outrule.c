@@ -78,14 +78,14 @@ static bool is_of_client(const char *config_path, const struct stat *status)
     return found;
 }
 
-/* The table of options says which values are files, so a new option needs no entry here. */
+/* The table of options says which values can be files, so a new option needs no entry here. */
 static bool is_in_option(const struct options *options, const struct stat *status)
 {
     const struct option_spec *spec;
 
     for (unsigned i = 0; (spec = options_spec_at(options->command, i)) != NULL; i++) {
         if (spec->kind == OPTION_TEXT && strcmp(spec->name, "out") != 0 &&
-            (strcmp(spec->argument, "FILE") == 0 || strcmp(spec->argument, "KEY") == 0)) {
+            strstr(spec->argument, "FILE") != NULL) {
             const char *path = options_text(options, spec->name);
 
             if (names_file(path == NULL && strcmp(spec->name, "in") == 0 ? "-" : path, status)) {
@@ -123,6 +123,9 @@ static const struct {
     {".join", "founding.yaml", "the secret with which a node joins"},
     {".unlock", "founding.yaml", "the key that unlocks a node"},
     {"tls.key", "gateway.yaml", "the key of a gateway"},
+    {"kmip.key", "gateway.yaml", "the key of a gateway's user"},
+    {"azure.key", "gateway.yaml", "the key of a gateway's user"},
+    {"xks.json", "gateway.yaml", "the key of a gateway's user"},
 };
 
 /* Returns what the file is, or NULL. */
@@ -148,6 +151,7 @@ static const char *secret_by_place(const char *path, const struct stat *status)
 
 /* ---- secrets that are known by their content ---- */
 
+/* Each begins the file, or the field "token" of a saved answer of --json. */
 static const struct {
     const char *start, *what;
 } starts[] = {
@@ -159,19 +163,30 @@ static const struct {
     {"qht_", "a bearer token"},
 };
 
-/* Does the text have the first line of a recovery secret or of a share, with the right check? The
- * dash rules out a line of random digits that passes the check by chance. */
+static bool has_start(const char *text, const char *start)
+{
+    static const char field[] = "\"token\": \"";
+    const char *value = text[0] == '{' ? strstr(text, field) : NULL;
+
+    return strncmp(value != NULL ? value + strlen(field) : text, start, strlen(start)) == 0;
+}
+
+/* Does the text have the first line of a recovery secret or of a share, with the right check? One
+ * line of random digits in 65,536 passes that by chance, so a line without dashes counts only if
+ * another one follows. */
 static bool has_paper_line(struct bytes text)
 {
     static const uint8_t whole[PAPER_PLACE_SIZE] = {1};
     static const uint8_t share[PAPER_PLACE_SIZE] = {1, [PAPER_PLACE_SIZE - 1] = SHAMIR_PLACE_MARK};
     uint8_t data[PAPER_LINE_SIZE];
-    struct bytes line;
+    struct bytes line, next;
     bool found = false;
 
     while (!found && paper_next(&text, &line)) {
-        found = memchr(line.base, '-', line.size) != NULL &&
-                (paper_read(whole, line, data) || paper_read(share, line, data));
+        struct bytes rest = text;
+
+        found = (paper_read(whole, line, data) || paper_read(share, line, data)) &&
+                (memchr(line.base, '-', line.size) != NULL || paper_next(&rest, &next));
     }
     explicit_bzero(data, sizeof data);
     return found;
@@ -195,7 +210,7 @@ static const char *secret_by_content(const char *path, const struct stat *status
         return NULL;
     }
     for (size_t i = 0; i < COUNT(starts); i++) {
-        if (strncmp((const char *)room, starts[i].start, strlen(starts[i].start)) == 0) {
+        if (has_start((const char *)room, starts[i].start)) {
             return starts[i].what;
         }
     }
