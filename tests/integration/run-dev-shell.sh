@@ -229,6 +229,11 @@ check "each command that can log in or use a node's socket has a row" rows_cover
 run setsid -w "$quadhsm" partition create mine
 run setsid -w "$quadhsm" role init --partition mine --role po --new-pin-file chosen
 check_refused "the PIN of po is not tried in another partition" 1 'no terminal' setsid -w "$quadhsm" trash list --partition mine
+run setsid -w "$quadhsm" role init --partition mine --role co --pin-file chosen --new-pin-file chosen
+check_refused "nor is that of co" 1 'no terminal' setsid -w "$quadhsm" key list --partition mine
+check "a file of the user's own counts in each partition" env QUADHSM_PIN_FILE=chosen setsid -w "$quadhsm" key list --partition mine
+check "an empty trash says that it is off" prints 'the trash is off' "$quadhsm" trash list
+check_refused "so does a key that is not in it" 1 'the trash is off' "$quadhsm" trash restore gone
 for row in "${rows[@]}"; do
     check "$row" needs_no_pin "$row"
 done

@@ -17,32 +17,38 @@
 
 /* ---- passwords ---- */
 
-const char *cli_role_variable(int role)
-{
-    const char *name = role == QUADHSM__ROLE__ROLE_SO   ? PASSWORD_VARIABLE
-                       : role == QUADHSM__ROLE__ROLE_CO ? PIN_VARIABLE
-                                                        : NULL;
-
-    return variables_file(name) != NULL ? name : NULL;
-}
-
-/* po and cu have no variable. Their files only take the place of the terminal, so a kept login
- * comes first. A command may ask for a PIN before it opens its partition. */
-static const char *dev_pin_file(const struct cli *cli, int role)
+/* A command may ask for a PIN before it opens its partition. */
+static const char *partition_of(const struct cli *cli)
 {
     const char *partition = cli->freshness.partition_name;
 
-    if (role != QUADHSM__ROLE__ROLE_PO && role != QUADHSM__ROLE__ROLE_CU) {
-        return NULL;
-    }
     partition = partition != NULL ? partition : options_maybe_text(&cli->options, "partition");
-    return variables_dev_pin(partition != NULL ? partition : variables_partition(),
-                             cli_role_word(role));
+    return partition != NULL ? partition : variables_partition();
+}
+
+const char *cli_role_variable(const struct cli *cli, int role)
+{
+    if (role == QUADHSM__ROLE__ROLE_SO) {
+        return variables_file(PASSWORD_VARIABLE) != NULL ? PASSWORD_VARIABLE : NULL;
+    }
+    return role == QUADHSM__ROLE__ROLE_CO && variables_has_pin(partition_of(cli)) ? PIN_VARIABLE
+                                                                                  : NULL;
+}
+
+/* po and cu have no variable. Their files only take the place of the terminal, so a kept login
+ * comes first. */
+static const char *dev_pin_file(const struct cli *cli, int role)
+{
+    return role == QUADHSM__ROLE__ROLE_PO || role == QUADHSM__ROLE__ROLE_CU
+               ? variables_dev_pin(partition_of(cli), cli_role_word(role))
+               : NULL;
 }
 
 const char *cli_role_origin(const struct cli *cli, int role)
 {
-    return cli_role_variable(role) != NULL ? cli_role_variable(role) : dev_pin_file(cli, role);
+    const char *variable = cli_role_variable(cli, role);
+
+    return variable != NULL ? variable : dev_pin_file(cli, role);
 }
 
 /* @origin says where the file of @ask comes from, and is NULL for an option or the terminal. */
@@ -65,7 +71,7 @@ static int read_password(struct cli *cli, const struct password_ask *ask, const 
 int cli_role_password(struct cli *cli, int role, const char *option, const char *prompt,
                       struct secret **ret_password)
 {
-    const char *variable = cli_role_variable(role);
+    const char *variable = cli_role_variable(cli, role);
     struct password_ask ask = {
         .file = options_text(&cli->options, option),
         .option = option,

@@ -66,6 +66,14 @@ const char *variables_file(const char *name)
     return file != NULL && home != NULL && !at_dev_cluster && is_below(home, file) ? NULL : file;
 }
 
+bool variables_has_pin(const char *partition)
+{
+    const char *home = variable_text(DEV_HOME_VARIABLE), *file = variables_file(PIN_VARIABLE);
+
+    return file != NULL && (home == NULL || !is_below(home, file) || partition == NULL ||
+                            strcmp(partition, DEV_PARTITION) == 0);
+}
+
 const char *variables_partition(void)
 {
     const char *name = variable_text(PARTITION_VARIABLE);

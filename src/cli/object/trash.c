@@ -51,6 +51,13 @@ void trash_warn_if_off(const struct cli *cli, int64_t period_s)
     }
 }
 
+void trash_explain_if_off(struct cli *cli)
+{
+    if (!cli->output.json && trash_period(cli) == 0) {
+        cli_notice(cli, "the trash is off, so it gets nothing that is deleted now");
+    }
+}
+
 void trash_say_deleted(const struct cli *cli, int64_t period_s, const char *command)
 {
     char until[OUTPUT_TIME_ROOM];
@@ -264,6 +271,7 @@ int trash_list(struct trash_asking *asking, const struct column *columns,
     int status = trash_ask_all(asking);
 
     if (status == EXIT_DONE && asking->count == 0) {
+        trash_explain_if_off(asking->cli);
         status = output_result(output, json_array(), "%s", none);
     } else if (status == EXIT_DONE) {
         qsort(asking->found, asking->count, sizeof asking->found[0], compare_rows);

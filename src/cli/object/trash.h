@@ -19,6 +19,8 @@ int64_t trash_period(struct cli *cli);
 
 /* Before a deletion: say if it is final. */
 void trash_warn_if_off(const struct cli *cli, int64_t period_s);
+/* After a search that has found nothing: say if the trash is off. */
+void trash_explain_if_off(struct cli *cli);
 
 /* After a deletion: say until when which command can undo it, or where copies remain. @period_s is
  * the result of trash_period() before the deletion. */

@@ -205,6 +205,7 @@ static int choose_named(struct cli *cli, const char *name, bool discard, struct 
 
     keyref_resolve(set, name);
     if (set->kind == KEYREF_NOTHING) {
+        trash_explain_if_off(cli);
         return output_fail(
             &cli->output, QH_ENOTFOUND,
             keyref_explain_folder(
