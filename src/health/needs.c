@@ -65,7 +65,7 @@ static void judge_backup(const struct needs_facts *facts, struct need_result *re
     const char *failure = facts->cluster.concerns.texts[FACTS_COPY_FAILED];
     int64_t age_s = copy->age_s;
     bool impossible = facts->recovery_unknown == NULL && !facts->has_recovery;
-    char age[DURATION_TEXT_ROOM];
+    char age[DURATION_WORDS_ROOM];
 
     if (facts->backup_unknown != NULL && !impossible) {
         say(result, NEED_UNKNOWN, "cannot tell when a backup was last copied: %s",
@@ -80,7 +80,8 @@ static void judge_backup(const struct needs_facts *facts, struct need_result *re
         return;
     }
     if (is_recent(copy->unix_s, age_s)) {
-        duration_text(age_s > 0 ? (uint64_t)(age_s < 60 ? age_s : age_s - age_s % 60) : 0, age);
+        (void)duration_words(age_s > 0 ? (uint64_t)(age_s < 60 ? age_s : age_s - age_s % 60) : 0,
+                             age);
         say(result, NEED_MET, "the last checked copy of a backup is %s old", age);
         return;
     }
@@ -126,9 +127,9 @@ static void judge_unsaved(const struct needs_facts *facts, struct need_result *r
 
 static void judge_keep(const struct needs_facts *facts, struct need_result *result)
 {
-    char period[DURATION_TEXT_ROOM];
+    char period[DURATION_WORDS_ROOM];
 
-    duration_text(facts->keep_s, period);
+    (void)duration_words(facts->keep_s, period);
     if (facts->keep_unknown != NULL) {
         say(result, NEED_UNKNOWN, "cannot tell whether deleted keys are kept: %s",
             facts->keep_unknown);

@@ -511,6 +511,9 @@ static const struct option_spec list_options[] = {
 
 const struct command user_commands[] = {
     {"user", "add", "NAME", 1, 1, "Add a named user to a role.",
+     "In a partition, co makes, uses and destroys keys, cu only uses them, and po, its\n"
+     "officer, sets PINs and rights. In the cluster, so is the security officer, auditor\n"
+     "reads the audit trail, and monitor sees the health.\n\n"
      "The security officer adds so, auditor, monitor and po users. A partition officer adds\n"
      "co and cu users. A user has a password, a key, or both. With --key, the private key\n"
      "stays with the user, who logs in with --user NAME --user-key KEY.\n"

@@ -7,6 +7,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "base/duration.h"
 #include "base/number.h"
 #include "base/os/fd.h"
 #include "base/os/stream.h"
@@ -61,9 +62,10 @@ static void show_token(const struct cli *cli, const char *text, enum node_kind k
                   "replica", kind == NODE_KIND_REPLICA, "lifetime_s", (int)lifetime_s);
 
     if (path != NULL) {
-        (void)output_result(&cli->output, result,
-                            "%s has the token, for one new node within %u seconds", path,
-                            lifetime_s);
+        char lifetime[DURATION_WORDS_ROOM];
+
+        (void)output_result(&cli->output, result, "%s has the token, for one new node within %s",
+                            path, duration_words(lifetime_s, lifetime));
     } else {
         (void)output_result(&cli->output, result, "%s", text);
     }

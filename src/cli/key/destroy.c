@@ -88,8 +88,7 @@ static int confirm(const struct destroying *destroying, int64_t period_s)
     trash_warn_if_off(cli, period_s);
     unreached_warn(cli);
     if (set->kind == KEYREF_NAME) {
-        cli_notice(cli,
-                   "applications can then decrypt nothing that any version of %s has encrypted",
+        cli_notice(cli, "applications can then use no version of %s, not even to decrypt old data",
                    destroying->name);
         return cli_confirm(cli, "destroy all versions of %s, up to version %" PRIu64 "%s",
                            destroying->name, destroying->newest, ever);

@@ -332,9 +332,12 @@ static int run_generate(struct cli *cli)
 /* ---- the table ---- */
 
 static const struct option_spec common_options[] = {
-    OPT_PARTITION,    OPT_TEXT("pin-file", "FILE", "the PIN (-: standard input)"),
-    CLI_USER_OPTIONS, OPT_TEXT("role", "co|cu", "the role to log in as (default: co)"),
-    OPT_CONFIG,       OPT_END,
+    OPT_PARTITION,
+    OPT_TEXT("pin-file", "FILE", "the PIN, or the password of --user (-: standard input)"),
+    CLI_USER_OPTIONS,
+    OPT_TEXT("role", "co|cu", "the role to log in as (default: co)"),
+    OPT_CONFIG,
+    OPT_END,
 };
 static const struct option_spec generate_options[] = {
     OPT_TEXT("type", "TYPE", "such as ec, rsa, ed25519, aes or hmac (default: ec:P-256)"),

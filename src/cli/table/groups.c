@@ -26,7 +26,7 @@ const char *const groups_key_outline[] = {
     "Make and find keys", "generate", "list", "show",
     "Use a key", "sign", "verify", "encrypt", "decrypt", "public", "request", "uri",
     "Rotate a key, and change its settings", "rotate", "versions", "name", "set", "tag",
-    "Stop a key (`quadhsm trash` brings a destroyed one back)",
+    "Stop a key (to undo a destroy, run `quadhsm trash keep 7d` before it)",
         "disable", "enable", "state", "restrict", "destroy",
     "Move keys in and out", "import", "export", "wrapping-key", "trust", "trusted", "distrust",
     NULL};

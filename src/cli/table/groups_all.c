@@ -83,7 +83,7 @@ const struct group groups_table[] = {
     {NULL, "doctor", "check it for production", doctor_commands, NULL},
     {NULL, "bench", "measure its speed", bench_commands, NULL},
     {"Keys", "key", "make, use and rotate keys", key_commands, groups_key_outline},
-    {NULL, "trash", "undo a deletion", trash_commands, NULL},
+    {NULL, "trash", "if on, undo a deletion", trash_commands, NULL},
     {NULL, "migrate", "copy keys from another HSM", migrate_commands, NULL},
     {NULL, "zeroize", "destroy keys permanently", zeroize_commands, NULL},
     {NULL, "random", "get random bytes", random_commands, NULL},

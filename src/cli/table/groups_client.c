@@ -9,7 +9,7 @@
 
 const struct group groups_table[] = {
     {"Keys", "key", "make, use and rotate keys", key_commands, groups_key_outline},
-    {NULL, "trash", "undo a deletion", trash_commands, NULL},
+    {NULL, "trash", "if on, undo a deletion", trash_commands, NULL},
     {NULL, "random", "get random bytes", random_commands, NULL},
     {"Access and help", "client", "machines that may connect", client_commands + 1, NULL},
     {NULL, "version", "print the version", groups_version_commands, NULL},

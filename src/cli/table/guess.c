@@ -28,7 +28,7 @@ const struct guess_phrase guess_phrases[] = {
     {"snapshot", "status inspect", "backup", "verify"},
     {"key", "csr req certificate cert", "key", "request"},
     {"backup snapshot", "list ls keys", "backup", "contents"},
-    {"key", "restore", "trash", "restore"},
+    {"key", "restore recover undestroy undo", "trash", "restore"},
     {"partition", "restore", "trash", "restore-partition"},
     {"undelete undo deleted", NULL, "trash", ""},
     {"trash", "undelete undo recover", "trash", "restore"},
