@@ -29,6 +29,21 @@ check "and still says healthy" soon prints '  healthy' status
 check "a peer has the finding" soon prints '^quadhsm_finding.finding="uses_unexported",member="alpha".* 1$' witness_metrics
 run officer audit list --since 1s
 check "reading uses does not end the warning" soon prints 'usage log' status
+export_beyond_limit() { (trap '' XFSZ && ulimit -f 1 && officer audit export "$work/export" 2>&1 | cat); }
+check "an export cannot write its file" prints 'too large' export_beyond_limit
+run node_stop alpha
+run node_restart alpha
+check "the warning stays" soon prints 'usage log' status
 run officer audit export "$work/export"
-check "an export does" soon "$quadhsm" cluster check
+check "a stored export ends it" soon "$quadhsm" cluster check
+
+for use in 1 2 3 4 5 6 7 8 9; do
+    run key sign ec --in "$pins/co" --out "$work/signature"
+done
+for offset in 1200 100; do
+    printf XXXXXXXX | dd of="$(printf '%s\n' "$work"/alpha/uses/0* | tail -n 1)" bs=1 seek=$offset conv=notrunc status=none
+    check "an export names the uses that damage at byte $offset has lost" prints 'node alpha: .* missing' \
+        officer audit export "$work/damaged.$offset"
+    check "and has the others" test -s "$work/damaged.$offset"
+done
 finish

@@ -18,7 +18,8 @@ int audit_export_into(struct cli *cli, const char *local, struct staged *file,
                       uint8_t ret_public[AUDIT_PUBLIC_SIZE]);
 /* Write and commit @file, and tell the cluster. */
 int audit_export_commit(struct cli *cli, struct staged *file);
-/* Check the chains and signatures of the export @fd. It may lack uses. @path is for messages. */
+/* Check the chains and signatures of the stored export @fd, and tell the nodes that it has their
+ * uses. It may lack uses. @path is for messages. */
 int audit_export_verify(struct cli *cli, int fd, const char *path,
                         const uint8_t public[AUDIT_PUBLIC_SIZE]);
 

@@ -204,6 +204,17 @@ static int write_all(struct export *export, const char *local)
     return status;
 }
 
+static void tell_nodes(const struct export *export)
+{
+    for (size_t i = 0; i < export->chains.use_count; i++) {
+        const struct audit_checker *uses = &export->chains.uses[i];
+
+        if (uses->events > 0) {
+            audit_source_tell_exported(export->cli, uses->node, uses->events);
+        }
+    }
+}
+
 int audit_export_into(struct cli *cli, const char *local, struct staged *file,
                       uint8_t ret_public[AUDIT_PUBLIC_SIZE])
 {
@@ -229,6 +240,9 @@ int audit_export_verify(struct cli *cli, int fd, const char *path,
     if (status == EXIT_DONE) {
         status = check_end(&export);
     }
+    if (status == EXIT_DONE) {
+        tell_nodes(&export);
+    }
     (void)fclose(stream);
     audit_chains_close(&export.chains);
     return status;
@@ -241,6 +255,9 @@ static int export_all(struct cli *cli, const char *local, struct staged *file, b
 
     if (status == EXIT_DONE) {
         status = outfile_new_commit(file, &cli->output);
+    }
+    if (status == EXIT_DONE) {
+        tell_nodes(&export);
     }
     if (status == EXIT_DONE && local == NULL) {
         audit_kept_exported(cli, &export.chains.trail);

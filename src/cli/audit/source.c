@@ -161,6 +161,13 @@ int audit_source_open_local(struct cli *cli, const char *node, struct audit_sour
     return status == EXIT_DONE ? add_node(ret_source, node) : status;
 }
 
+void audit_source_tell_exported(struct cli *cli, const char *node, uint64_t last)
+{
+    Quadhsm__UsesRead read = {.after = AFTER_ALL_USES, .exported = last};
+
+    (void)!try_uses(cli, node, &read, NULL);
+}
+
 /* ---- feeds ---- */
 
 struct audit_feed audit_feed_of(struct cli *cli, const char *node, uint64_t since_unix_ms,

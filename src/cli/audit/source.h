@@ -24,6 +24,10 @@ int audit_source_open(struct cli *cli, enum audit_need need, struct audit_source
 /* The same without a login, at the open control socket of @node, which gives only its own uses. */
 int audit_source_open_local(struct cli *cli, const char *node, struct audit_source *ret_source);
 
+/* Tell @node that a stored file has its uses up to @last. After a failure its warning only stays.
+ */
+void audit_source_tell_exported(struct cli *cli, const char *node, uint64_t last);
+
 struct audit_feed {
     struct cli *cli;
     const char *node;                      /* NULL: the cluster's trail */

@@ -406,8 +406,11 @@ QH_RESULT audit_checker_add(struct audit_checker *checker, const Quadhsm__AuditB
     if (err == QH_OK) {
         err = check_signature(checker, block);
     }
-    if (err == QH_OK) {
+    /* After a gap, the checker no longer knows where the chain began. */
+    if (err == QH_OK && !checker->flawed) {
         err = check_beginning(checker, block);
+        checker->flawed = err != QH_OK && checker->tolerant;
+        err = checker->flawed ? QH_OK : err;
     }
     if (err != QH_OK) {
         return err;

@@ -7,8 +7,7 @@
  * A group counts once it is on the disk. If the node is killed or the power fails during a write,
  * the next start cuts the partial group off. usage.h says which uses are answered before
  * they are on the disk. The oldest files are removed when the usage log exceeds the configured
- * size. The file .exported has the chain and the u64 number of the last use that an export has
- * read.
+ * size. The file .exported has the chain and the u64 number of the last use that was exported.
  *
  * Thread: one writer; usage_file_read() any, at the same time. */
 #ifndef QH_NODE_USAGE_FILE_H
@@ -45,7 +44,7 @@ const struct usage_head *usage_file_head(const struct usage_file *file);
 QH_RESULT usage_file_write(struct usage_file *file, struct bytes group, uint64_t last,
                            const uint8_t link[AUDIT_LINK_SIZE]);
 
-/* Note that an export has read the uses up to @last. If the note cannot be written, a restart
+/* Note that a stored export has the uses up to @last. If the note cannot be written, a restart
  * forgets it. */
 void usage_file_note_export(struct usage_file *file, uint64_t last);
 /* Returns true if the files with unexported uses fill this share of the configured size. */

@@ -234,11 +234,9 @@ QH_RESULT usage_page_read(struct request *request)
         !usage_look_back(request->node->usage, &page.place, &page.head)) {
         return page.mark != 0 ? add_empty_chain(&page) : QH_OK; /* nothing was recorded here yet */
     }
-    range.last = page.head.last;
-    err = fill(&page);
-    /* Only an export of the whole trail has a mark. */
-    if (err == QH_OK && page.mark != 0 && !page.message->more) {
-        usage_note_export(request->node->usage, range.last);
+    if (wanted->exported != 0 && wanted->exported <= page.head.last) {
+        usage_note_export(request->node->usage, wanted->exported);
     }
-    return err;
+    range.last = page.head.last;
+    return fill(&page);
 }

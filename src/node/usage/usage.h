@@ -41,7 +41,7 @@ QH_RESULT usage_judge(const struct usage *usage, const struct rules *rules);
 
 /* Returns true if unexported uses almost fill the usage log. Thread: any. */
 bool usage_needs_export(const struct usage *usage);
-/* Note that an export has read the uses up to @last. Thread: any. */
+/* Note that a stored export has the uses up to @last. Thread: any. */
 void usage_note_export(struct usage *usage, uint64_t last);
 
 /* How long the writer has waited for the disk, as pulse_look(). Thread: always the same one. */
