@@ -2,9 +2,9 @@
 #include "node/control/wrong_pins.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "base/clock.h"
+#include "hsm/directory_credential.h"
 
 struct listing {
     const struct directory *directory;
@@ -19,17 +19,6 @@ struct holder {
     const char *user; /* NULL: the shared PIN */
     const struct directory_logins *logins;
 };
-
-static const struct directory_client *find_client(const struct directory *directory,
-                                                  const uint8_t id[CLIENT_ID_SIZE])
-{
-    for (unsigned i = 0; i < directory->client_count; i++) {
-        if (memcmp(directory->clients[i].id, id, CLIENT_ID_SIZE) == 0) {
-            return &directory->clients[i];
-        }
-    }
-    return NULL;
-}
 
 /* @client is NULL if the state holds for all clients. */
 static void add(const struct listing *listing, struct facts_pins *list, const struct holder *holder,
@@ -81,7 +70,7 @@ static void examine(const struct listing *listing, const struct holder *holder)
         uint32_t left = logins_tries_left(logins, &rule, id, now_ms);
         const struct directory_client *client =
             left == 0 || (left == 1 && has_token && !last_for_all)
-                ? find_client(listing->directory, id)
+                ? directory_credential_client(listing->directory, id)
                 : NULL;
 
         if (client != NULL) {

@@ -78,22 +78,32 @@ QH_RESULT user_list_answer_shared(struct request *request, enum hsm_role role, b
 
 /* ---- the users that the caller manages or works with ---- */
 
-bool user_list_is_locked(const struct directory_partition *partition, enum hsm_role role,
+unsigned user_list_locked_clients(const struct directory *directory,
+                                  const struct directory_logins *logins, uint32_t tries)
+{
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < logins->client_count; i++) {
+        count += logins->clients[i].failed >= tries &&
+                 directory_credential_client(directory, logins->clients[i].client) != NULL;
+    }
+    return count;
+}
+
+bool user_list_is_locked(const struct directory *directory,
+                         const struct directory_partition *partition, enum hsm_role role,
                          const struct directory_logins *logins)
 {
     struct logins_rule rule = {role, partition != NULL ? partition->tries : LOGINS_TRIES,
                                partition != NULL ? partition->tries_total : LOGINS_TRIES_TOTAL};
-    bool locked = logins_locked(logins, &rule, clock_monotonic_ms());
 
-    for (unsigned i = 0; i < logins->client_count; i++) {
-        locked = locked || logins->clients[i].failed >= rule.tries;
-    }
-    return locked;
+    return logins_locked(logins, &rule, clock_monotonic_ms()) ||
+           user_list_locked_clients(directory, logins, rule.tries) > 0;
 }
 
 /* List the password that all holders of the role share, if there is one. */
-static QH_RESULT add_shared(Quadhsm__UserInfoList *list, enum hsm_role role,
-                            const struct directory_partition *partition,
+static QH_RESULT add_shared(const struct directory *directory, Quadhsm__UserInfoList *list,
+                            enum hsm_role role, const struct directory_partition *partition,
                             const struct directory_role *shared)
 {
     Quadhsm__UserInfo *info;
@@ -106,7 +116,7 @@ static QH_RESULT add_shared(Quadhsm__UserInfoList *list, enum hsm_role role,
         return QH_ENOMEM;
     }
     info->has_password = true;
-    info->locked = user_list_is_locked(partition, role, &shared->logins);
+    info->locked = user_list_is_locked(directory, partition, role, &shared->logins);
     return QH_OK;
 }
 
@@ -135,7 +145,7 @@ static QH_RESULT add_named(const struct directory *directory, Quadhsm__UserInfoL
         return QH_ENOMEM;
     }
     info->has_password = user->auth.verifier[0] != '\0';
-    info->locked = user_list_is_locked(partition, user->role, &user->auth.logins);
+    info->locked = user_list_is_locked(directory, partition, user->role, &user->auth.logins);
     info->created_unix_s = user->created_unix_s;
     info->credential_count = user->credential_count;
     info->limited = user->rights != NULL;
@@ -162,7 +172,8 @@ static QH_RESULT add_role(const struct directory *directory, struct user_range r
     const struct directory_role *shared = partition != NULL     ? &partition->roles[role]
                                           : role == HSM_ROLE_SO ? &directory->so
                                                                 : &nobody;
-    enum qh_err err = range.is_first_page ? add_shared(list, role, partition, shared) : QH_OK;
+    enum qh_err err =
+        range.is_first_page ? add_shared(directory, list, role, partition, shared) : QH_OK;
     size_t first = list->n_users;
 
     for (unsigned i = range.first; err == QH_OK && i < range.end; i++) {

@@ -8,6 +8,7 @@
 
 /* The credentials of a role, or of one of its users. */
 struct holder {
+    const struct directory *directory;
     const char *partition; /* "": the role belongs to the cluster */
     struct logins_rule rule;
     const struct directory_logins *logins;
@@ -28,20 +29,18 @@ static double count_failed(const struct holder *holder, uint64_t now_ms)
 
 static double count_locked_clients(const struct holder *holder, uint64_t now_ms)
 {
-    unsigned count = 0;
-
     (void)now_ms;
-    for (unsigned i = 0; holder->rule.role != HSM_ROLE_SO && i < holder->logins->client_count;
-         i++) {
-        count += holder->logins->clients[i].failed >= holder->rule.tries;
-    }
-    return count;
+    return holder->rule.role != HSM_ROLE_SO
+               ? user_list_locked_clients(holder->directory, holder->logins, holder->rule.tries)
+               : 0;
 }
 
-static struct holder holder_of(const struct directory_partition *partition, enum hsm_role role,
+static struct holder holder_of(const struct directory *directory,
+                               const struct directory_partition *partition, enum hsm_role role,
                                const struct directory_role *auth)
 {
     return (struct holder){
+        .directory = directory,
         .partition = partition != NULL ? partition->name : "",
         .rule = {.role = role,
                  .tries = partition != NULL ? partition->tries : LOGINS_TRIES,
@@ -53,7 +52,7 @@ static struct holder holder_of(const struct directory_partition *partition, enum
 static void show_roles(const struct show *show, const struct directory *directory,
                        holder_figure figure)
 {
-    struct holder holder = holder_of(NULL, HSM_ROLE_SO, &directory->so);
+    struct holder holder = holder_of(directory, NULL, HSM_ROLE_SO, &directory->so);
     uint64_t now_ms = clock_monotonic_ms();
 
     promtext_value(show->text, figure(&holder, now_ms), "partition", "", "role", "so", NULL);
@@ -62,7 +61,8 @@ static void show_roles(const struct show *show, const struct directory *director
 
         for (unsigned role = 0; role < HSM_ROLES; role++) {
             if (partition->roles[role].verifier[0] != '\0') {
-                holder = holder_of(partition, (enum hsm_role)role, &partition->roles[role]);
+                holder =
+                    holder_of(directory, partition, (enum hsm_role)role, &partition->roles[role]);
                 promtext_value(show->text, figure(&holder, now_ms), "partition", partition->name,
                                "role", role_word(role, ""), NULL);
             }
@@ -90,8 +90,8 @@ static void show_users(const struct show *show, const struct directory *director
     for (unsigned i = 0; i < directory->user_count; i++) {
         const struct directory_user *user = &directory->users[i];
 
-        locked += user_list_is_locked(directory_partition(directory, user->partition), user->role,
-                                      &user->auth.logins);
+        locked += user_list_is_locked(directory, directory_partition(directory, user->partition),
+                                      user->role, &user->auth.logins);
     }
     show_gauge(show, "quadhsm_users", "Named users of all roles.", directory->user_count);
     show_gauge(show, "quadhsm_users_locked",

@@ -25,7 +25,7 @@ static bool add_role(Quadhsm__PartitionInfo *answer, const struct directory *dir
     info->role = (Quadhsm__Role)role;
     info->ready =
         auth->verifier[0] != '\0' || directory_role_has_users(directory, partition->id, role);
-    info->locked = user_list_is_locked(partition, role, &auth->logins);
+    info->locked = user_list_is_locked(directory, partition, role, &auth->logins);
     info->failed = auth->logins.failed;
     info->epoch = auth->epoch % ROLE_RECORD_COUNTS;
     info->overlap_until_unix_ms = ticket_overlap_lasts(auth->old_until_unix_ms, clock_unix_ms())
