@@ -18,6 +18,9 @@ enum access_anchor {
 #define ACCESS_FORMER_ADVICE \
     "overwrite the file with the ca.crt of the last reseal, and restart the programs that use it"
 
+#define ACCESS_NO_MAJORITY_TEXT "keys can be used, but changes wait for a majority of the voters"
+#define ACCESS_FROZEN_TEXT "keys can be used, but not changed, because the cluster is frozen"
+
 /* What the nodes tell a client about a partition, without a login. */
 struct access_facts {
     const char *partition;

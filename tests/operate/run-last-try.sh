@@ -71,4 +71,7 @@ check "the advice also ends that lock" "$quadhsm" cluster check
 run soon lock
 run officer client revoke www --yes
 check "the lock of a revoked client concerns nobody" "$quadhsm" cluster check
+check "nor does the partition show it" not says locked partition show apps
+run officer cluster freeze
+check "an application's check says that the cluster is frozen" says 'WARNING.*frozen' client check --config "$work/mail/client.yaml"
 finish

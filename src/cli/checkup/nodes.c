@@ -197,8 +197,10 @@ static void judge_visit(struct checkup_report *report, const struct survey_visit
                            find_refused(visit)->unrecorded ? "its usage log" : "max-staleness");
     } else if (!pong->has_leader) {
         checkup_report_add(report, "node", FINDING_WARNING, "see `quadhsm cluster status`",
-                           "%s: keys can be used, but changes wait for a majority of the voters",
-                           place);
+                           "%s: " ACCESS_NO_MAJORITY_TEXT, place);
+    } else if (pong->frozen) {
+        checkup_report_add(report, "node", FINDING_WARNING, "see `quadhsm cluster status`",
+                           "%s: " ACCESS_FROZEN_TEXT, place);
     } else {
         checkup_report_add(report, "node", FINDING_OK, NULL, "%s: ready, %.1f ms away", place,
                            visit->round_trip_ms);

@@ -194,7 +194,8 @@ const char *output_hint(enum qh_err err)
     case QH_ECONN:
     case QH_ETIMEOUT:
         return "check that the nodes run and that their addresses are listed under endpoints: in "
-               "the client's configuration";
+               "the client's configuration\n"
+               "a node also resets connections above its limits.connections";
     case QH_EUNKNOWN:
         return "check whether it happened (list or show) before trying again";
     case QH_ETLS:

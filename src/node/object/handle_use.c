@@ -172,6 +172,7 @@ static void handle_ping(struct request *request)
     if (node->view != NULL) {
         view_enter();
         pong->endpoints_revision = view_directory(node->view)->nodes_revision;
+        pong->frozen = view_directory(node->view)->frozen;
         if (hides_generation(node->view)) {
             pong->generation = 0;
         }

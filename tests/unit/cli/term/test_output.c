@@ -220,8 +220,8 @@ START_TEST(nodes_that_were_tried_stand_beside_what_to_do)
     said("quadhsm: asking: no node can be reached\n"
          "  a:1: refused\n"
          "  check that the nodes run and that their addresses are listed under endpoints: in the "
-         "client's "
-         "configuration\n");
+         "client's configuration\n"
+         "  a node also resets connections above its limits.connections\n");
 }
 END_TEST
 
