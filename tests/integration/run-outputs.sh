@@ -133,13 +133,13 @@ check "and nothing is left behind" test -z "$(ls -d "$work"/{new,request,full/ne
 
 # ---- one rule for --out
 
-# A row for each command that has the option: what it makes, and its words. Only those that make "data" replace a file.
+# A row for each command that has the option: what it makes, and its words. Only those that make "data" replace an ordinary file.
 out_rows=(
     "data key sign key --in $work/taken $co"
     "data key encrypt data --in $work/taken $co"
     "data key decrypt data --in $work/sealed $co"
     "data key public key $co"
-    "data key uri key $co"
+    "uri key uri key $co"
     "data key request key --subject /CN=key $co"
     "data random 16"
     "${with_files[@]/#/file }"
@@ -226,6 +226,8 @@ for row in "${out_rows[@]}"; do
     if [ "${row%% *}" = data ]; then
         check "${line%% --*} keeps clients and secrets" keeps "$line --config $work/apart/other.yaml" "${precious[@]}"
         check "and replaces ordinary files that look like them" replaces "$line" "$work"/ordinary/{digits,pem}
+    elif [ "${row%% *}" = uri ]; then # run-key-uri.sh has the files that it replaces
+        check "${line%% --*} keeps clients and secrets" keeps "$line --config $work/apart/other.yaml" "${precious[@]}"
     else
         check "${line%% --*} replaces no file" keeps "$line" "$work/taken" "$work/admin/client.key" "$work/secrets/recovery"
     fi
