@@ -67,6 +67,11 @@ check "a schedule is spelled out" prints "every 6 minutes" key generate named --
 check_refused "a name is given only once" 1 "name" key generate named
 check "the key with the name is a P-256 pair" prints '^name +named, version 1' key show named
 run key destroy named --yes
+check_refused "a use of a destroyed key points to the trash" 1 'quadhsm trash list' key public named
+check "a type in the place of the name gets a notice" prints 'taken as the name' key generate aes
+run key destroy aes --yes
+run as_po trash purge aes --yes
+check_refused "a missing folder is named" 1 'folder must exist' key wrapping-key --out "$work/missing/key.pem"
 run as_po trash purge named --yes
 run key generate --type ec:P-256 --label pair
 check "a key pair is destroyed" prints 'trash restore pair --partition old` brings' key destroy pair --yes

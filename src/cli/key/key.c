@@ -271,6 +271,10 @@ static int complete_generate(struct cli *cli)
         options_supply(&cli->options, "name", name);
     }
     if (!cli_given(cli, "type")) {
+        if (name != NULL && keyplan_is_type(name)) {
+            cli_notice(cli, "%s is taken as the name of a P-256 pair; --type chooses the type",
+                       name);
+        }
         options_supply(&cli->options, "type", "ec:P-256");
     }
     return keynames_choose_label(cli);
@@ -435,7 +439,8 @@ const struct command key_commands[] = {
     {"key", "verify", "KEY", 1, 1, "Verify a signature.",
      "Chooses the mechanism as `quadhsm key sign` does. The exit status is 0 only if the "
      "signature\n"
-     "is valid, and 1 if it is invalid.",
+     "is valid, and 1 if it is invalid. A name means its newest version, so write NAME:vN for a\n"
+     "signature from before a rotation.",
      "quadhsm key verify signing --in release.tar --signature release.sig", use_verify_options,
      common_options, use_run_verify},
     {"key", "encrypt", "KEY", 1, 1, "Encrypt a file or a pipe.",

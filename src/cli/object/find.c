@@ -345,8 +345,11 @@ static bool is_of(const struct quadhsm_object *object, unsigned classes)
 int keyfind_fail_none(struct cli *cli, const struct keyfind *found, const char *name)
 {
     char room[KEYREF_DETAIL_ROOM];
-    const char *detail = keyref_explain_folder(
-        &found->set, name, "\n`quadhsm key list` shows which exist; write a label or an id", room);
+    const char *detail =
+        keyref_explain_folder(&found->set, name,
+                              "\n`quadhsm key list` shows which exist, and `quadhsm trash list` "
+                              "the destroyed ones; write a name, a label or an id",
+                              room);
     struct keyinfo info;
     struct keyref ref;
 

@@ -45,7 +45,7 @@ static const struct curve_type curves[] = {
     {"brainpoolP384t1", "", CKK_EC, BRAINPOOL("\x0c")},
     {"brainpoolP512r1", "", CKK_EC, BRAINPOOL("\x0d")},
     {"brainpoolP512t1", "", CKK_EC, BRAINPOOL("\x0e")},
-    {"ed25519", "", CKK_EC_EDWARDS, OID("\x06\x03\x2b\x65\x70")},
+    {"ed25519", "eddsa", CKK_EC_EDWARDS, OID("\x06\x03\x2b\x65\x70")},
     {"ed448", "", CKK_EC_EDWARDS, OID("\x06\x03\x2b\x65\x71")},
     {"x25519", "", CKK_EC_MONTGOMERY, OID("\x06\x03\x2b\x65\x6e")},
     {"x448", "", CKK_EC_MONTGOMERY, OID("\x06\x03\x2b\x65\x6f")},
@@ -243,10 +243,9 @@ static const struct family {
     enum qh_err (*plan)(const char *size, struct keyplan *plan, const char **ret_problem);
     const char *usual;
 } families[] = {
-    {"aes128-gcm96", plan_aes, "128"}, {"aes256-gcm96", plan_aes, "256"},
-    {"aes", plan_aes, "256"},          {"hmac", plan_hmac, "256"},
-    {"rsa", plan_rsa, "3072"},         {"ecdsa", plan_ec, "P-256"},
-    {"ecc", plan_ec, "P-256"},         {"ec", plan_ec, "P-256"},
+    {"aes128-gcm96", plan_aes, "128"}, {"aes256-gcm96", plan_aes, "256"}, {"aes", plan_aes, "256"},
+    {"hmac-sha", plan_hmac, "256"},    {"hmac", plan_hmac, "256"},        {"rsa", plan_rsa, "3072"},
+    {"ecdsa", plan_ec, "P-256"},       {"ecc", plan_ec, "P-256"},         {"ec", plan_ec, "P-256"},
 };
 
 static QH_RESULT plan_type(const char *type, struct keyplan *plan, const char **ret_problem)
@@ -299,6 +298,14 @@ static void add_common(struct attrlist *list, const struct keyplan *plan, const 
     if (plan->id.size > 0) {
         attrlist_add(list, CKA_ID, plan->id.bytes, plan->id.size);
     }
+}
+
+bool keyplan_is_type(const char *text)
+{
+    struct keyplan plan = {0};
+    const char *problem;
+
+    return plan_type(text, &plan, &problem) == QH_OK;
 }
 
 QH_RESULT keyplan_generate(const char *type, const char *label, const char *id_hex,

@@ -33,6 +33,8 @@ struct keyplan {
 QH_RESULT keyplan_generate(const char *type, const char *label, const char *id_hex,
                            bool extractable, struct keyplan *ret_plan, const char **ret_problem);
 
+bool keyplan_is_type(const char *text);
+
 /* Returns false if @hex breaks KEYPLAN_ID_RULE. */
 bool keyplan_read_id(const char *hex, struct keyplan_id *ret_id);
 /* Eight random bytes. */

@@ -20,7 +20,8 @@ static int report(const struct staged *file, const struct output *output, int er
     return output_fail(output, err_from_errno(errnum),
                        errnum == EEXIST
                            ? "it exists already, and nothing is overwritten: name another file"
-                           : strerror(errnum),
+                       : errnum == ENOENT ? "No such file or directory: its folder must exist"
+                                          : strerror(errnum),
                        "writing %s", file->path);
 }
 

@@ -162,6 +162,8 @@ START_TEST(usual_spellings_mean_the_same_key)
         {"aes128-gcm96", "aes:128"},
         {"aes256-gcm96", "aes:256"},
         {"hmac", "hmac:256"},
+        {"hmac-sha384", "hmac:384"},
+        {"EdDSA", "ed25519"},
     };
     static struct keyplan wanted;
     const char *problem = NULL;
