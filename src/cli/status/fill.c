@@ -414,7 +414,7 @@ static void fill_partitions(const Quadhsm__ClusterState *state, struct facts *fa
         partition->uses_required = state->partitions[i]->uses_required;
         partition->returning = state->partitions[i]->returning;
         partition->incomplete = state->partitions[i]->incomplete;
-        partition->objects_max = state->partitions[i]->objects_max;
+        partition->objects_max = state->partitions[i]->object_limit;
     }
     qsort(facts->partitions, facts->partition_count, sizeof(facts->partitions[0]),
           compare_partitions);

@@ -214,7 +214,7 @@ static QH_RESULT fill_lists(const struct request *request, const struct director
         }
         partition_info_fill(info, request->node->view, &directory->partitions[i]);
         info->max_staleness_s = directory->partitions[i].rules.max_staleness_s;
-        info->objects_max = directory->partitions[i].rules.objects_max;
+        info->object_limit = directory->partitions[i].rules.objects_max;
         info->uses_all = directory->partitions[i].rules.uses == QUADHSM__USE_DETAIL__USE_DETAIL_ALL;
         info->uses_required = directory->partitions[i].rules.uses_required != 0;
     }
