@@ -40,10 +40,16 @@ check "a stored export ends it" soon "$quadhsm" cluster check
 for use in 1 2 3 4 5 6 7 8 9; do
     run key sign ec --in "$pins/co" --out "$work/signature"
 done
+run officer backup secret --out "$work/recovery"
+mkdir "$work/copies"
+run officer backup copy "$work/copies" --daily 1
+sound=$(echo "$work"/copies/*.qhaudit)
 for offset in 1200 100; do
     printf XXXXXXXX | dd of="$(printf '%s\n' "$work"/alpha/uses/0* | tail -n 1)" bs=1 seek=$offset conv=notrunc status=none
     check "an export names the uses that damage at byte $offset has lost" prints 'node alpha: .* missing' \
         officer audit export "$work/damaged.$offset"
-    check "and has the others" test -s "$work/damaged.$offset"
+    check "and counts the others" grep -E 'and ([89]|1[0-9]) events of uses' "$work/printed"
 done
+check "a copy names the damage too" prints 'with that damage' officer backup copy "$work/copies" --daily 1
+check "and keeps the sound export" test -s "$sound"
 finish

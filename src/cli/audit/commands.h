@@ -19,9 +19,9 @@ int audit_export_into(struct cli *cli, const char *local, struct staged *file,
 /* Write and commit @file, and tell the cluster. */
 int audit_export_commit(struct cli *cli, struct staged *file);
 /* Check the chains and signatures of the stored export @fd, and tell the nodes that it has their
- * uses. It may lack uses. @path is for messages. */
+ * uses. It may lack uses. A damaged usage log is only reported. @path is for messages. */
 int audit_export_verify(struct cli *cli, int fd, const char *path,
-                        const uint8_t public[AUDIT_PUBLIC_SIZE]);
+                        const uint8_t public[AUDIT_PUBLIC_SIZE], bool *ret_flawed);
 
 /* The command's part in the retention of the audit trail (node/audit/retention.h): it says which
  * events a file lacks, and tells the cluster about an export. Thread: one. */

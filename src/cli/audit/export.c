@@ -129,19 +129,29 @@ static int copy_chains(struct export *export)
     return status == EXIT_DONE ? check_end(export) : status;
 }
 
-/* Say now what `verify` will say, while there may still be a remedy. A flawed usage log is exported
- * all the same, because it is evidence. Returns the names of the nodes with missing uses. */
+/* A flawed usage log is exported all the same, because it is evidence. Returns true if one is. */
+static bool tell_flaws(const struct audit_chains *chains, const struct output *output)
+{
+    bool flawed = false;
+
+    for (size_t i = 0; i < chains->use_count; i++) {
+        if (chains->uses[i].problem[0] != '\0') {
+            (void)fprintf(output->err, "quadhsm: %s\n", chains->uses[i].problem);
+            flawed = true;
+        }
+    }
+    return flawed;
+}
+
+/* Say now what `verify` will say, while there may still be a remedy. Returns the names of the nodes
+ * with missing uses. */
 static json_t *tell_lacks(const struct audit_chains *chains, const char *local,
                           const struct output *output)
 {
     json_t *names = json_array();
     struct audit_missing missing;
 
-    for (size_t i = 0; i < chains->use_count; i++) {
-        if (chains->uses[i].problem[0] != '\0') {
-            (void)fprintf(output->err, "quadhsm: %s\n", chains->uses[i].problem);
-        }
-    }
+    (void)tell_flaws(chains, output);
     for (size_t i = 0; i < chains->nodes.count; i++) {
         const struct audit_node *node = &chains->nodes.list[i];
 
@@ -227,7 +237,7 @@ int audit_export_into(struct cli *cli, const char *local, struct staged *file,
 }
 
 int audit_export_verify(struct cli *cli, int fd, const char *path,
-                        const uint8_t public[AUDIT_PUBLIC_SIZE])
+                        const uint8_t public[AUDIT_PUBLIC_SIZE], bool *ret_flawed)
 {
     struct export export = {.cli = cli, .chains = {.public = public, .tolerant = true}};
     FILE *stream = lseek(fd, 0, SEEK_SET) == 0 ? fdopen(dup(fd), "rb") : NULL;
@@ -241,6 +251,7 @@ int audit_export_verify(struct cli *cli, int fd, const char *path,
         status = check_end(&export);
     }
     if (status == EXIT_DONE) {
+        *ret_flawed = tell_flaws(&export.chains, &cli->output);
         tell_nodes(&export);
     }
     (void)fclose(stream);

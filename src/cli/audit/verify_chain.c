@@ -140,6 +140,7 @@ static QH_RESULT check_event(struct audit_checker *checker, ProtobufCBinaryData 
     }
     if (err == QH_OK) {
         checker->events++;
+        checker->count++;
         show(checker, (Quadhsm__AuditEvent *)message, visit, data);
     }
     return err;

@@ -46,6 +46,7 @@ struct audit_checker {     /* all zero at first, except @public */
     uint8_t cluster[16];
     uint64_t blocks, events; /* the numbers of the last ones that were checked */
     uint64_t first_event;    /* the first event of the trail; 0: nothing was checked */
+    uint64_t count;          /* of the events that were checked */
     uint64_t skipped;        /* the numbers that the jumps at restores and recoveries left out */
     uint64_t oldest_event;   /* that the cluster had when it signed the last block */
     uint8_t link[AUDIT_LINK_SIZE];

@@ -325,7 +325,7 @@ uint64_t audit_chains_uses(const struct audit_chains *chains)
     uint64_t count = 0;
 
     for (size_t i = 0; i < chains->use_count; i++) {
-        count += chains->uses[i].events + 1 - chains->uses[i].first_event;
+        count += chains->uses[i].count;
     }
     return count;
 }

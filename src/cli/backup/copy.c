@@ -38,6 +38,7 @@ struct job {
     struct copies_stem stem;
     json_t *stored;                                   /* the paths of the new files */
     char sums[3 * (SUM_ROOM + COPIES_NAME_ROOM + 2)]; /* as sha256sum prints them */
+    bool flawed;                                      /* The export has a damaged usage log. */
     char problem[512];                                /* for the cluster */
 };
 
@@ -221,9 +222,14 @@ static int copy_audit(struct job *job)
         status = store(job, COPIES_AUDIT, &file.fd);
     }
     if (status == EXIT_DONE) {
-        status = audit_export_verify(cli, file.fd, last_stored(job), public);
+        status = audit_export_verify(cli, file.fd, last_stored(job), public, &job->flawed);
     }
-    if (status == EXIT_DONE) {
+    if (status == EXIT_DONE && job->flawed) {
+        cli_notice(
+            cli,
+            "copied %s with that damage; older exports stay, because they may have what it lacks",
+            last_stored(job));
+    } else if (status == EXIT_DONE) {
         output_say(&cli->output, "copied and checked %s", last_stored(job));
     }
     return status;
@@ -251,6 +257,11 @@ static int prune(struct job *job)
     unsigned refusals = 0;
     size_t left;
 
+    for (size_t i = json_array_size(old); job->flawed && i-- > 0;) {
+        if (strcmp(strrchr(json_string_value(json_array_get(old, i)), '.'), COPIES_AUDIT) == 0) {
+            (void)json_array_remove(old, i);
+        }
+    }
     for (size_t i = 0; i < json_array_size(old) && refusals < REFUSALS_MAX; i++) {
         json_t *name = json_array_get(old, i);
 
