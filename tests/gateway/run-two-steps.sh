@@ -165,6 +165,19 @@ check "its certificate leaves the label alone" fits shop
 check "and has that of its key" fits shop:v1
 check "destroying a name names the certificates of older versions" prints 'certificate shop:v1 stays' key destroy shop --yes
 
+for version in 2 1; do
+    run openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=moved -keyout moved.key -out moved.crt
+    cat moved.key moved.crt >moved.pem
+    run key import moved.pem --name moved --version $version
+done
+check "an older version that is imported later leaves the label alone" fits moved
+check "and has its own certificate" fits moved:v1
+run key destroy moved --yes
+run key generate moved
+run po trash restore moved
+run key import moved.crt --label moved.restored:v1
+check "an import gives a certificate the label under which its key has come back" fits moved.restored:v1
+
 # ---- a backup between the two steps
 
 run kmip_gateway kmip 5696

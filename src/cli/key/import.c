@@ -399,11 +399,24 @@ static int import_certificate(struct import *import, const struct keyfile_certif
     return status;
 }
 
+/* An older version of a name gets the label NAME:vN, and its certificates belong under that. */
+static void take_label(struct import *import, const struct quadhsm_object *key)
+{
+    const struct bytes label = attribute_bytes(key, CKA_LABEL);
+
+    if (attribute_bytes(key, CKA_QUADHSM_NAME).size > 0 && label.size > 0 &&
+        label.size < sizeof import->label) {
+        (void)snprintf(import->label, sizeof import->label, "%.*s", (int)label.size,
+                       (const char *)label.base);
+    }
+}
+
 /* Import a key, its public half and its certificates. */
 static int import_one(struct import *import, unsigned number)
 {
     uint64_t object_class = import->file.keys[number].object_class;
     bool has_hidden = true, has_public = true; /* also true for a half that the key lacks */
+    unsigned before = import->importer.count;
     int status;
 
     import->key = &import->file.keys[number];
@@ -430,6 +443,10 @@ static int import_one(struct import *import, unsigned number)
     }
     if (status == EXIT_DONE && !has_public) {
         status = import_public(import);
+    }
+    if (status == EXIT_DONE && !import->importer.trial && import->importer.count > before &&
+        cli_given(import->importer.cli, "name")) {
+        take_label(import, import->importer.objects[before]);
     }
     for (unsigned i = 0; i < import->file.certificate_count && status == EXIT_DONE; i++) {
         if (import->file.certificates[i].key == number && !import->importer.trial) {

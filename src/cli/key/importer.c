@@ -360,21 +360,29 @@ static int follow_key(const struct importer *importer, const struct quadhsm_obje
     return status;
 }
 
-/* The others go first, for the rule unique-labels. */
-static int follow_keys(const struct importer *importer, const struct quadhsm_object *version)
+/* The others go first, for the rule unique-labels. The certificate with @value may have any label,
+ * as when its name has come back under another one. */
+static int follow_keys(const struct importer *importer, const struct quadhsm_object *version,
+                       struct bytes value)
 {
     const struct bytes name = attribute_bytes(version, CKA_QUADHSM_NAME);
     char retired[KEY_NAME_LABEL_ROOM];
-    const char *const labels[] = {importer->label, retired};
     int status = EXIT_DONE;
 
     (void)snprintf(retired, sizeof retired, "%.*s:v%" PRIu64, (int)name.size,
                    (const char *)name.base, attribute_number(version, CKA_QUADHSM_VERSION, 0));
-    for (size_t at = 0; status == EXIT_DONE && at < sizeof labels / sizeof labels[0]; at++) {
+    const struct {
+        uint64_t type;
+        struct bytes value;
+    } searches[] = {{CKA_LABEL, text_bytes(importer->label)},
+                    {CKA_LABEL, text_bytes(retired)},
+                    {CKA_VALUE, value}};
+
+    for (size_t at = 0; status == EXIT_DONE && at < sizeof searches / sizeof searches[0]; at++) {
         OBJECTS_SCOPED struct objects found = {0};
 
-        status = find_beside(importer, version, CKO_CERTIFICATE, CKA_LABEL, text_bytes(labels[at]),
-                             &found);
+        status = find_beside(importer, version, CKO_CERTIFICATE, searches[at].type,
+                             searches[at].value, &found);
         for (size_t i = 0; status == EXIT_DONE && i < found.count; i++) {
             status = follow_key(importer, version, found.list[i]);
         }
@@ -398,7 +406,7 @@ int importer_settle_certificates(const struct importer *importer,
         if (attribute_bytes(keys.list[i], CKA_QUADHSM_NAME).size > 0 &&
             key_id(attribute_bytes(keys.list[i], CKA_PUBLIC_KEY_INFO), hash) == QH_OK &&
             memcmp(hash, certificate->id, sizeof hash) == 0) {
-            status = follow_keys(importer, keys.list[i]);
+            status = follow_keys(importer, keys.list[i], certificate->value);
         }
     }
     return status;

@@ -181,8 +181,9 @@ static void warn_of_certificate(const struct usekey *key, const struct quadhsm_o
     if (quadhsm_find(key->token, query.list, query.count, 1, &found.list, &found.count) ==
             QUADHSM_OK &&
         found.count > 0) {
-        cli_notice(key->cli, "warning: the label still has the certificate of the old version: "
-                             "import one for the new version with `quadhsm key import FILE`");
+        cli_notice(key->cli,
+                   "warning: the label still has the certificate of the old version: "
+                   "import one for the new version with `quadhsm key import FILE --label LABEL`");
     }
 }
 
