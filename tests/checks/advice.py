@@ -27,7 +27,7 @@ NEED_MORE = {"key generate": 0, "key import": 0, "key set": 1, "key tag": 1, "ri
 # After these words, "quadhsm" is the program, its package or its user.
 PROSE = {"and", "as", "command", "has", "or", "quadhsm"}
 # In prose, these words are still part of a command.
-CHOICES = r"--[a-z-]+ on(?! (?:a|it|the)\b)|--role (?:so|po|co|cu)|(?<=monitor )on|active|allow|member|-"
+CHOICES = r"--[a-z-]+ on(?! (?:a|it|the)\b)|--role (?:so|po|co|cu)|(?<=monitor )on|active|deactivated|allow|member|-"
 # The last kind ends its string, before PRIu64.
 CONVERSION = r"%(?:[-.*\d]*(?:z|l|ll)?[csud]|$)"
 VALUE = rf"(?:{CONVERSION}|[A-Z][A-Z_]*\b)"
