@@ -350,7 +350,8 @@ NO_PATH = {
     "it shows only attributes": ["Transit LIST transit/keys", "Transit GET transit/keys/K", "KMIP locate", "KMIP get_attributes",
                                  "KMIP get_attribute_list", "XKS metadata", "Azure metadata",
                                  "Transit GET transit/export/public-key/K", "Transit GET transit/export/public-key/K/O"],
-    "it is always refused": ["Transit GET transit/export/*", "Transit GET transit/byok-export/*", "Transit GET transit/backup/*"],
+    "it is always refused": ["Transit GET transit/export/*", "Transit GET transit/byok-export/*", "Transit GET transit/backup/*",
+                             "Transit GET transit/wrapping_key"],
     "it uses only its own key, as encrypt and decrypt do, and returns no data": ["XKS health"],
     "it concerns no key": [
         "Transit GET auth/token/lookup-self", "Transit POST auth/token/lookup-self", "Transit POST auth/token/renew-self",
