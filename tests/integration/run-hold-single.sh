@@ -30,7 +30,7 @@ check "this build needs no marker for a second upgrade" move alpha "$bin"
 check "the format is held" soon is_held
 check "the days until the warning count from this upgrade" soon not doctor_warns
 theft=(--stolen --grace 1h --stolen-host thief=192.0.2.1)
-check_refused "a reseal does not lift the held format" 1 'reseal --finalize' reseal refused "${theft[@]}"
+check_refused "a reseal does not lift the held format" 1 'reseal FILE --finalize' reseal refused "${theft[@]}"
 check "unless it is told to" reseal lifted "${theft[@]}" --finalize
 check "a planned reseal needs no newer format" reseal planned
 run by_release run_command backup verify "$work/planned/resealed.qhbackup" --recovery "$work/planned/recovery.txt"

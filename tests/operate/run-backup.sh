@@ -137,7 +137,7 @@ check "it is among the deleted ones" soon prints "^web +130" guide "$quadhsm" 't
 check "it comes back" prints "130 keys" guide officer 'trash restore-partition'
 check "it is deleted again" officer partition delete web --force --yes
 run officer partition purge web --yes
-check "it is restored from the backup" prints "130 keys" guide officer restore-partition --yes
+check "it is restored from the backup" prints "130 keys" guide officer 'backup restore-partition' --yes
 partition=web
 check "its keys are there, with its PINs" key show many-129
 check "so are its clients" env QUADHSM_CONFIG="$work/www/client.yaml" "$quadhsm" key show many-0 --partition web --pin-file "$pins/co"

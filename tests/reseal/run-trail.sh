@@ -82,7 +82,7 @@ check_refused "the old secret chooses none" 1 'two master keys' choose --recover
 check_refused "nor does the old audit key" 1 'two master keys' choose --public-key "$old_key"
 check_refused "a file names the secret that it needs" 1 'after a reseal' \
     "$quadhsm" backup verify "$reseal/old.qhbackup" --recovery "$recovery_secret"
-check_refused "an old backup needs a conversion" 1 'reseal --like' \
+check_refused "an old backup needs a conversion" 1 'reseal OLD --like' \
     officer backup restore-key "$reseal/old.qhbackup" web --partition apps --recovery "$old_secret"
 
 # The old master key gets the highest generation.
