@@ -53,7 +53,7 @@ run node_stop alpha
 node_daemon[alpha]=$bin/quadhsmd
 run install -m 600 /dev/null alpha/hold-format
 run node_restart alpha
-run soon prints '^format 15, held' "$quadhsm" cluster status
+run soon prints '^format 15, held; .* is ready' "$quadhsm" cluster status
 check_refused "a hold allows no pending version" 1 'format --finalize' key rotate site --prepare
 check_refused "and no rule" 1 'format --finalize' officer partition rules apps --unique-labels on
 check "a version that the release has rotated is found by its id and former label" reads site:v1 site pubkey

@@ -18,6 +18,10 @@ static QH_RESULT finalize(const struct directory *directory, unsigned format,
                       "status` names";
         return QH_EREFUSED;
     }
+    if (formats_common(directory) < formats_current()) {
+        *ret_detail = "the cluster has not yet recorded this node's upgrade: repeat the command";
+        return QH_EREFUSED;
+    }
     if (format != formats_common(directory)) {
         *ret_detail = explain_text("the nodes now read format version %u: repeat the command",
                                    formats_common(directory));

@@ -133,6 +133,15 @@ START_TEST(a_finalize_needs_all_nodes_upgraded_and_the_right_version)
 }
 END_TEST
 
+START_TEST(a_finalize_right_after_an_upgrade_does_not_settle_for_the_old_version)
+{
+    fixture_write_format(FORMAT_CURRENT - 1);
+    put_nodes(FORMAT_CURRENT - 1, 0);
+    ck_assert_int_eq(ask(ACTION(FINALIZE), FORMAT_CURRENT - 1), QH_EREFUSED);
+    ck_assert_ptr_nonnull(strstr(fixture.answer->detail, "not yet recorded"));
+}
+END_TEST
+
 START_TEST(a_hold_takes_back_a_finalize_that_waits_for_a_node)
 {
     ck_assert_int_eq(ask(ACTION(HOLD), 0), QH_OK);
@@ -249,6 +258,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_hold_stops_the_move_and_outlasts_a_finalize);
     tcase_add_test(tcase, a_node_that_goes_back_ends_the_time_since_which_a_format_is_ready);
     tcase_add_test(tcase, a_finalize_needs_all_nodes_upgraded_and_the_right_version);
+    tcase_add_test(tcase, a_finalize_right_after_an_upgrade_does_not_settle_for_the_old_version);
     tcase_add_test(tcase, a_hold_takes_back_a_finalize_that_waits_for_a_node);
     tcase_add_loop_test(tcase, a_leader_or_a_follower_with_a_marker_writes_the_hold, 0, 2);
     tcase_add_test(tcase, the_marker_stays_while_the_node_applies_its_log);
