@@ -78,9 +78,9 @@ row servers long wait in_gcc cluster,system \
 row package long wait with_packages cluster,host,system,debian,deploy \
     'the Debian packages on hosts of their own, and quadhsm deploy; needs root' 'tests/package/!(run-quickstart.sh|run-deploy-mixed.sh)'
 row package long wait with_packages cluster,containers,system,debian '' tests/containers/run-podman.sh
-row guides long wait with_packages cluster,guides,unit,host,interop,gateway,kmip,clouds,grpc,monitoring,tpm,debian \
+row guides long wait with_packages cluster,guides,unit,host,interop,gateway,kmip,clouds,grpc,monitoring,tpm,system,debian \
     'the text of the guides, on the installed packages; needs root' 'tests/guides/*'
-row limited long wait as_limited_user cluster,guides,unit,host,interop,gateway,kmip,clouds,grpc,ceph,go,debian \
+row limited long wait as_limited_user cluster,guides,unit,host,interop,gateway,kmip,clouds,grpc,ceph,go,system,debian \
     'the integration guides under the rule fixed-keys, with limited users; needs root' \
     tests/guides/run-{apache,ca,clouds,codesign,databases,dnssec,gnutls,java,kubernetes,luks,luna-cloudhsm}.sh \
     tests/guides/run-{nginx,nss,openssh,openvpn,powerdns,strongswan,stunnel,wpa}.sh \
