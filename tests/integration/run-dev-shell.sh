@@ -230,7 +230,10 @@ run setsid -w "$quadhsm" partition create mine
 run setsid -w "$quadhsm" role init --partition mine --role po --new-pin-file chosen
 check_refused "the PIN of po is not tried in another partition" 1 'no terminal' setsid -w "$quadhsm" trash list --partition mine
 run setsid -w "$quadhsm" role init --partition mine --role co --pin-file chosen --new-pin-file chosen
-check_refused "nor is that of co" 1 'no terminal' setsid -w "$quadhsm" key list --partition mine
+for _ in 1 2 3 4 5; do
+    run fails_with 4 'with QUADHSM_PIN_FILE' "$quadhsm" key list --partition mine
+done
+check_refused "that of co cannot lock it" 2 'could lock co here' "$quadhsm" key list --partition mine
 check "a file of the user's own counts in each partition" env QUADHSM_PIN_FILE=chosen setsid -w "$quadhsm" key list --partition mine
 check "an empty trash says that it is off" prints 'the trash is off' "$quadhsm" trash list
 check_refused "so does a key that is not in it" 1 'the trash is off' "$quadhsm" trash restore gone

@@ -484,7 +484,7 @@ int credential_open_to_list(struct cli *cli, struct quadhsm_token **token)
 {
     bool as_so = cli_given(cli, "password-file") ||
                  (!cli_given(cli, "pin-file") && !cli_given(cli, "user") &&
-                  cli_role_variable(cli, QUADHSM__ROLE__ROLE_SO) != NULL);
+                  cli_role_variable(QUADHSM__ROLE__ROLE_SO) != NULL);
     int status = cli_open_token(cli, token);
 
     if (status != EXIT_DONE) {

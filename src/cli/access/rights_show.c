@@ -134,7 +134,7 @@ int rights_show_list(struct cli *cli)
 /* The security officer may not ask about keys, so a password in the environment does not count. */
 static int open_for_key(struct cli *cli, struct quadhsm_token **token)
 {
-    if (cli_role_variable(cli, QUADHSM__ROLE__ROLE_SO) != NULL && !cli_given(cli, "user") &&
+    if (cli_role_variable(QUADHSM__ROLE__ROLE_SO) != NULL && !cli_given(cli, "user") &&
         !cli_given(cli, "password-file")) {
         return cli_open_logged_in(cli, QUADHSM_PO, token);
     }

@@ -134,7 +134,7 @@ int cli_warn_of_utf16(const struct cli *cli, const char *prompt, const struct se
 /* The name of the environment variable that names the file with the shared password of @role:
  * QUADHSM_PASSWORD_FILE for the security officer, QUADHSM_PIN_FILE for co. NULL if it is not set.
  */
-const char *cli_role_variable(const struct cli *cli, int role);
+const char *cli_role_variable(int role);
 /* For messages: that variable, or else the file of `quadhsm dev` with the PIN of po or cu. NULL if
  * neither applies. */
 const char *cli_role_origin(const struct cli *cli, int role);

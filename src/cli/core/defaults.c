@@ -17,38 +17,52 @@
 
 /* ---- passwords ---- */
 
-/* A command may ask for a PIN before it opens its partition. */
-static const char *partition_of(const struct cli *cli)
+const char *cli_role_variable(int role)
 {
-    const char *partition = cli->freshness.partition_name;
+    const char *name = role == QUADHSM__ROLE__ROLE_SO   ? PASSWORD_VARIABLE
+                       : role == QUADHSM__ROLE__ROLE_CO ? PIN_VARIABLE
+                                                        : NULL;
 
-    partition = partition != NULL ? partition : options_maybe_text(&cli->options, "partition");
-    return partition != NULL ? partition : variables_partition();
-}
-
-const char *cli_role_variable(const struct cli *cli, int role)
-{
-    if (role == QUADHSM__ROLE__ROLE_SO) {
-        return variables_file(PASSWORD_VARIABLE) != NULL ? PASSWORD_VARIABLE : NULL;
-    }
-    return role == QUADHSM__ROLE__ROLE_CO && variables_has_pin(partition_of(cli)) ? PIN_VARIABLE
-                                                                                  : NULL;
+    return variables_file(name) != NULL ? name : NULL;
 }
 
 /* po and cu have no variable. Their files only take the place of the terminal, so a kept login
- * comes first. */
+ * comes first. A command may ask for a PIN before it opens its partition. */
 static const char *dev_pin_file(const struct cli *cli, int role)
 {
-    return role == QUADHSM__ROLE__ROLE_PO || role == QUADHSM__ROLE__ROLE_CU
-               ? variables_dev_pin(partition_of(cli), cli_role_word(role))
-               : NULL;
+    const char *partition = cli->freshness.partition_name;
+
+    if (role != QUADHSM__ROLE__ROLE_PO && role != QUADHSM__ROLE__ROLE_CU) {
+        return NULL;
+    }
+    partition = partition != NULL ? partition : options_maybe_text(&cli->options, "partition");
+    return variables_dev_pin(partition != NULL ? partition : variables_partition(),
+                             cli_role_word(role));
 }
 
 const char *cli_role_origin(const struct cli *cli, int role)
 {
-    const char *variable = cli_role_variable(cli, role);
+    return cli_role_variable(role) != NULL ? cli_role_variable(role) : dev_pin_file(cli, role);
+}
 
-    return variable != NULL ? variable : dev_pin_file(cli, role);
+/* Another partition may have the PIN of `quadhsm dev` too, so that is tried. It must not lock one
+ * that has another PIN. */
+static bool endangers_co(struct cli *cli, const char *file)
+{
+    const char *name = cli->freshness.partition_name;
+    MEMORY_SCOPED struct quadhsm_partition *list = NULL;
+    size_t count = 0;
+
+    if (!variables_is_devs(file) || name == NULL || strcmp(name, DEV_PARTITION) == 0 ||
+        freshness_partitions(&cli->freshness, &list, &count) != QUADHSM_OK) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (strcmp(list[i].name, name) == 0) {
+            return list[i].co_tries > 0 && list[i].co_tries_left <= list[i].co_tries / 2;
+        }
+    }
+    return false;
 }
 
 /* @origin says where the file of @ask comes from, and is NULL for an option or the terminal. */
@@ -71,7 +85,7 @@ static int read_password(struct cli *cli, const struct password_ask *ask, const 
 int cli_role_password(struct cli *cli, int role, const char *option, const char *prompt,
                       struct secret **ret_password)
 {
-    const char *variable = cli_role_variable(cli, role);
+    const char *variable = cli_role_variable(role);
     struct password_ask ask = {
         .file = options_text(&cli->options, option),
         .option = option,
@@ -83,6 +97,13 @@ int cli_role_password(struct cli *cli, int role, const char *option, const char 
         return read_password(cli, &ask, NULL, ret_password);
     }
     ask.file = variable != NULL ? variables_file(variable) : dev_pin_file(cli, role);
+    if (role == QUADHSM__ROLE__ROLE_CO && endangers_co(cli, ask.file)) {
+        return output_misuse(&cli->output,
+                             PIN_VARIABLE
+                             " has the PIN of the partition " DEV_PARTITION
+                             ", which could lock co here; give this partition's PIN with --%s",
+                             option);
+    }
     /* The command line must show what consumes standard input, which may also carry data. */
     if (variable != NULL && stream_descriptor(ask.file, STDIN_FILENO) == STDIN_FILENO) {
         return output_misuse(&cli->output,

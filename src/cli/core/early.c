@@ -23,7 +23,7 @@ int early_check_officer(struct cli *cli, const char *option)
     enum qh_err err;
 
     if (cli->at_socket || cli_given(cli, option) ||
-        cli_role_variable(cli, QUADHSM__ROLE__ROLE_SO) != NULL) {
+        cli_role_variable(QUADHSM__ROLE__ROLE_SO) != NULL) {
         return EXIT_DONE;
     }
     err = cli_try(cli, CLI_OP(partition_list, &list), CLI_ANY_RESULT, NULL);

@@ -58,20 +58,18 @@ void variables_note_socket(const char *path)
                      realpath(path, real_path) != NULL && is_below(real_home, real_path);
 }
 
-const char *variables_file(const char *name)
+bool variables_is_devs(const char *file)
 {
     const char *home = variable_text(DEV_HOME_VARIABLE);
-    const char *file = variable_text(name);
 
-    return file != NULL && home != NULL && !at_dev_cluster && is_below(home, file) ? NULL : file;
+    return file != NULL && home != NULL && is_below(home, file);
 }
 
-bool variables_has_pin(const char *partition)
+const char *variables_file(const char *name)
 {
-    const char *home = variable_text(DEV_HOME_VARIABLE), *file = variables_file(PIN_VARIABLE);
+    const char *file = variable_text(name);
 
-    return file != NULL && (home == NULL || !is_below(home, file) || partition == NULL ||
-                            strcmp(partition, DEV_PARTITION) == 0);
+    return !at_dev_cluster && variables_is_devs(file) ? NULL : file;
 }
 
 const char *variables_partition(void)

@@ -25,9 +25,8 @@ void variables_note_socket(const char *path);
 
 /* The file in the variable @name. NULL if @name is NULL, is not set or does not count. */
 const char *variables_file(const char *name);
-/* Does QUADHSM_PIN_FILE count in @partition, which may be NULL? The PIN of `quadhsm dev` counts in
- * no other partition than its own. */
-bool variables_has_pin(const char *partition);
+/* Is @file, which may be NULL, in the folder of `quadhsm dev`? */
+bool variables_is_devs(const char *file);
 /* The value of QUADHSM_PARTITION, or NULL if it is not set or does not count. */
 const char *variables_partition(void);
 /* The file in DEV_STEP_TOKEN_VARIABLE. NULL unless the open client is one of `quadhsm dev`. */

@@ -79,7 +79,7 @@ static json_t *file_json(const struct ticket_file *file)
 static void say_login(const struct cli *cli, const struct ticket_file *file)
 {
     char title[KEPT_TITLE_ROOM], left[DURATION_WORDS_ROOM], until[OUTPUT_TIME_ROOM];
-    const char *variable = cli_role_variable(cli, (int)file->role);
+    const char *variable = cli_role_variable((int)file->role);
 
     (void)duration_words(seconds_left(file), left);
     output_say(&cli->output, "logged in as %s for %s, until %s UTC", kept_title(file, title), left,

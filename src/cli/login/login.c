@@ -402,7 +402,7 @@ int login_anew(struct cli *cli, const Quadhsm__Role *roles, struct quadhsm_token
 static bool has_credential(const struct cli *cli, Quadhsm__Role role, const char *pin_option)
 {
     return cli_given(cli, pin_option) || cli_given(cli, "user-key") ||
-           (!cli_given(cli, "user") && cli_role_variable(cli, (int)role) != NULL);
+           (!cli_given(cli, "user") && cli_role_variable((int)role) != NULL);
 }
 
 /* A user's password may also be in --password-file, if the command has that option. */
