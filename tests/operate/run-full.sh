@@ -94,9 +94,11 @@ all_is_well() {
 change() { hastily objects --threads 1 --count 1; }
 refused_for() { fails_with 1 "$1" change; } # PATTERN
 have_left() { each leave "$1" && refused_for "alpha has [0-$1] MiB, beta has [0-$1] MiB"; } # MIB, below 10
-# A node frees its unused segments and its older snapshot, and may then write again. It has none left after a few starts.
+has_withdrawn() { prints "^$1 cannot store changes" node_control status "$1"; } # NODE
+# A node frees its unused segments and its older snapshot, and may then write again. It has none left after a few starts. One
+# node that cannot write already stops changes, but the other one then waits for a leader, and is not ready.
 cannot_write() { # STEP REFUSAL STATUS
-    { refused_for "$2" && status_says "no quorum.*$3"; } || { each restart "$1" && false; }
+    { refused_for "$2" && status_says "no quorum.*$3" && each has_withdrawn; } || { each restart "$1" && false; }
 }
 
 for name in "${nodes[@]}"; do
