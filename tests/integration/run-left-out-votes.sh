@@ -29,7 +29,7 @@ done
 run node_start alpha
 run node_start gamma
 check "a stale node does not give the master key" soon logs gamma "locked: .*max-staleness"
-check "so the other one stays locked" node_is gamma locked
+check "so the other one stays locked" soon node_is gamma locked # It says "starting" until its next tick.
 run node_start omega
 check "until its vote helps to make a majority" soon node_is_ready gamma
 
