@@ -39,7 +39,7 @@ TESTS =
 CLEANFILES =
 EXTRA_DIST = \
 	.clang-format .ci/run .dockerignore .github/workflows/ci.yml tests/.shellcheckrc \
-	README.md CONTRIBUTING.md HACKING.md SECURITY.md \
+	README.md NEWS.md CONTRIBUTING.md HACKING.md SECURITY.md \
 	conf doc packaging scripts
 
 LOG_COMPILER = $(top_srcdir)/tests/lib/launch.sh

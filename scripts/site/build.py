@@ -23,8 +23,8 @@ import manpages
 # The pages that no other rule of navigation() places. An entry is a path in the tree.
 GETTING_STARTED = ["README.md", "doc/concepts.md", "doc/guides/tutorial.md", "doc/guarantees.md", "doc/requirements.md",
                    "doc/known-limitations.md", "doc/platforms.md", "doc/glossary.md"]
-REFERENCE = ["doc/troubleshooting.md", "doc/upgrading.md", "doc/limits.md", "doc/mechanisms.md", "doc/dialects.md", "doc/roles.md",
-             "doc/performance.md", "doc/threat-model.md", "SECURITY.md"]
+REFERENCE = ["doc/troubleshooting.md", "doc/releases.md", "NEWS.md", "doc/upgrading.md", "doc/limits.md", "doc/mechanisms.md",
+             "doc/dialects.md", "doc/roles.md", "doc/performance.md", "doc/threat-model.md", "SECURITY.md"]
 INTERNALS = ["doc/architecture.md", "doc/raft-guard.md", "doc/history.md"]
 DEVELOPMENT = ["CONTRIBUTING.md", "HACKING.md", "doc/internals/source.md", "doc/internals/recipes.md", "doc/testing.md",
                "doc/conformance.md"]

@@ -9,7 +9,7 @@ work=$(mktemp -d) || exit 1
 trap 'rm -rf "$work"' EXIT
 cd "$top_srcdir" || exit 1
 
-find README.md CONTRIBUTING.md HACKING.md SECURITY.md doc conf proto tests tools -name '*.md' 2>/dev/null | LC_ALL=C sort >"$work/files"
+find README.md NEWS.md CONTRIBUTING.md HACKING.md SECURITY.md doc conf proto tests tools -name '*.md' 2>/dev/null | LC_ALL=C sort >"$work/files"
 : >"$work/breaches"
 for needed in README.md HACKING.md doc/architecture.md; do
     [ -f "$needed" ] || echo "$needed: missing" >>"$work/breaches"
