@@ -254,7 +254,7 @@ void deploy_builds_note_way_back(struct deploy_plan *plan)
 {
     const struct deploy_world *world = plan->world;
     unsigned format = deploy_builds_format(world, world->version);
-    const char *keep = deploy_builds_holds(plan) ? "Only builds after 3531b0ce can hold the format"
+    const char *keep = deploy_builds_holds(plan) ? "Only releases after 0.2.1 can hold the format"
                        : deploy_world_select(world, has_marker) != 0
                            ? "But a host has the marker hold-format, which may hold it"
                            : "`quadhsm deploy upgrade FILE --hold` keeps it open";

@@ -170,7 +170,7 @@ START_TEST(a_hold_is_promised_only_of_a_build_that_has_holds)
     seen[BETA].has_marker = true;
     name_packages("3", 0);
     make(true);
-    ck_assert(has_note(_i == 0 ? "Only builds after 3531b0ce" : "has the marker hold-format"));
+    ck_assert(has_note(_i == 0 ? "Only releases after 0.2.1" : "has the marker hold-format"));
 }
 END_TEST
 
