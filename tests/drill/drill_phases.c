@@ -210,22 +210,36 @@ static void heal(struct drill *drill)
     drill->stuck = !stage_proxy_command(&drill->stage, "heal", NULL) || drill->stuck;
 }
 
+/* Kill the nodes of @region, or all if it is NULL. Each gets its signal before the first is
+ * awaited, because a client blames a call that two nodes had when they died one after the other. */
+static void kill_together(struct drill *drill, const char *region)
+{
+    struct process *victims[STAGE_NODES];
+    unsigned count = 0;
+
+    for (unsigned i = 0; i < STAGE_NODES; i++) {
+        struct stage_node *node = &drill->stage.nodes[i];
+
+        if ((region == NULL || strcmp(node->region, region) == 0) &&
+            process_signal(&node->process, SIGKILL)) {
+            victims[count++] = &node->process;
+        }
+    }
+    for (unsigned i = 0; i < count; i++) {
+        process_kill(victims[i]);
+    }
+}
+
 static void kill_east(struct drill *drill)
 {
     drill_history_fault_begin(drill, FAULT_KILL, "east");
-    for (unsigned i = 0; i < STAGE_NODES; i++) {
-        if (strcmp(drill->stage.nodes[i].region, "east") == 0) {
-            process_kill(&drill->stage.nodes[i].process);
-        }
-    }
+    kill_together(drill, "east");
 }
 
 static void lose_power(struct drill *drill)
 {
     drill_history_fault_begin(drill, FAULT_POWER, "all");
-    for (unsigned i = 0; i < STAGE_NODES; i++) {
-        process_kill(&drill->stage.nodes[i].process);
-    }
+    kill_together(drill, NULL);
     stage_start(&drill->stage, &drill->stage.nodes[0]);
 }
 
