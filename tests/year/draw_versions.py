@@ -114,14 +114,15 @@ def undelete(owner: Owner) -> None:
     evidence.check(owner, partition, name)
 
 
-def restore_name(owner: Owner, backup: Backup, partition: str, name: str) -> None:
-    """`partition` is the name in the backup, which another partition may have taken since."""
+def restore_name(owner: Owner, backup: Backup, partition: str, name: str) -> str:
+    """`partition` is the name in the backup, which another partition may have taken since. Returns its name of today."""
     saved = backup.records.partitions[partition]
     partition = next((now for now, its in owner.records.partitions.items() if its.serial == saved.serial), partition)
     loosen(owner, partition)
     attempt(owner, f"backup restore-key {backup.file} {name} --partition {partition} "
             f"{owner.recovery(backup.records.recovery)} {owner.officer()}")
     owner.records.partitions[partition].merge(name, saved.names[name])
+    return partition
 
 
 def missing(owner: Owner, backup: Backup) -> list[tuple[str, str]]:
@@ -135,8 +136,7 @@ def restore(owner: Owner) -> None:
     backup, partition, name = owner.pick(
         (backup, partition, name) for backup in owner.model.readable_backups()
         for partition, name in missing(owner, backup) if partition in owner.records.partitions)
-    restore_name(owner, backup, partition, name)
-    evidence.check(owner, partition, name)
+    evidence.check(owner, restore_name(owner, backup, partition, name), name)
 
 
 def two_backups(owner: Owner) -> tuple[Backup, str, str]:
