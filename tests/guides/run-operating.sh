@@ -1,5 +1,6 @@
 #!/bin/bash
-# doc/guides/operating.md on a quad of machines with systemd, from the first login to the loss of the majority.
+# doc/guides/operating.md on a quad of machines with systemd, and then the two procedures of doc/guides/disasters.md that
+# run as root on a node. tests/operate/run-disasters.sh answers for that page.
 # shellcheck source=tests/guides/machines.sh
 . "$(dirname "$0")/machines.sh"
 
@@ -79,23 +80,24 @@ run node_unlock_follow alpha
 check "and is locked after a restart with the printed section" soon node_is alpha locked
 check "the passphrase unlocks it" typing "$quadhsm" node unlock --control "$(socket alpha)"
 run soon status_says 'healthy: 3 of 3'
+guide_close
 
+guide_open doc/guides/disasters.md
 echo 'the new password of the officer' >"$so_password"
 types 'new password of the security officer( again)?:' "$(cat "$so_password")"
-check "the recovery secret replaces the officer's password" on alpha 'role reset'
+check "the recovery secret replaces the officer's password" on alpha 'role reset' SECRET=recovery.txt
 check "and the new one is valid" officer partition create later
 run nodes_agree
 
 run node_kill beta
 run node_kill gamma
 types 'make this node the only one .*' alpha
-check "the last node is stopped" on alpha 'systemctl stop'
+check "the last node is stopped" on_machine alpha systemctl stop quadhsmd
 check "recovered" on alpha 'quadhsm cluster recover'
-check "and started" on alpha 'systemctl start'
+check "and started" on_machine alpha systemctl start quadhsmd
 run typing "$quadhsm" node unlock --control "$(socket alpha)"
 check "the others are left out" soon status_says 'beta.*left out'
 check "it makes changes alone" soon officer partition create alone
 check "it has the key" prints site web_login www1 cu "$pins/cu"
 check "and the trail records the recovery" prints cluster_recover officer audit list --operation cluster_recover
-guide_close
 finish
