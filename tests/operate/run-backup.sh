@@ -2,7 +2,7 @@
 # A pair is backed up while an application signs, and loses both disks. The cluster starts again on a new
 # machine from the backup, a second node joins, and the application's key signs with the old certificate.
 # Damaged and foreign files are refused. A partition and a key are also restored one by one. Runs the commands
-# of doc/guides/backup.md. Ends with "N passed, N failed".
+# of doc/guides/trash.md and doc/guides/backup.md. Ends with "N passed, N failed".
 set -u
 # shellcheck source=tests/lib/production.sh
 . "$(dirname "$0")/../lib/production.sh"
@@ -83,6 +83,14 @@ run partition_make web
 run many 130
 run client_make www web
 run app_start
+
+guide_open doc/guides/trash.md
+check "a period is chosen" guide officer 'trash keep'
+check "a partition is deleted" guide officer 'partition delete '
+check "it is among the deleted ones" soon prints "^web +130" guide "$quadhsm" 'trash list-partitions'
+check "it comes back" prints "130 keys" guide officer 'trash restore-partition'
+guide_close
+
 guide_open doc/guides/backup.md
 guide_value=([/var/backups/quadhsm]=$folder [/run/quadhsm/control.sock]=$(socket beta) [signing]=many-7 [payments]=web)
 
@@ -117,8 +125,9 @@ check "the audit key proves its origin without the secret" \
 check "in a folder the command chooses the file" prints "^chose $folder/test-" guide "$quadhsm" 'verify /var/backups'
 check "a drill checks its keys" prints "^web +130 " guide "$quadhsm" 'backup drill'
 check "also as JSON" prints '"authentic": true' "$quadhsm" backup verify "$file" "${recovery[@]}" --json
-check "it is resealed" prints "was read back" guide "$quadhsm" '--out new' --yes
-check "and gets the same secrets once more" prints "was read back" guide "$quadhsm" --like-recovery --yes
+check "it is resealed" prints "was read back" "$quadhsm" backup reseal "$file" "${recovery[@]}" --out "$work/new" --yes
+check "and gets the same secrets once more" prints "was read back" "$quadhsm" backup reseal "$file" "${recovery[@]}" \
+    --like "$work/new/resealed.qhbackup" --like-recovery "$work/new/recovery.txt" --out "$work/monday" --yes
 head -c -5000 "$file" >"$work/cut.qhbackup"
 run change_byte "$file" "$work/changed.qhbackup" 20000
 run change_byte "$file" "$work/head.qhbackup" 60
@@ -131,11 +140,7 @@ sed 's/^3: ./3: U/' "$work/recovery.txt" >"$work/typo.txt"
 check_refused "a typing error is found in its line" 1 "line 3" "$quadhsm" backup verify "$file" --recovery "$work/typo.txt"
 check_refused "what is no backup is refused" 1 "no backup" "$quadhsm" backup verify "$work/alpha.yaml"
 
-check "a period is chosen" guide officer 'trash keep'
-check "a partition is deleted" guide officer 'partition delete '
-check "it is among the deleted ones" soon prints "^web +130" guide "$quadhsm" 'trash list-partitions'
-check "it comes back" prints "130 keys" guide officer 'trash restore-partition'
-check "it is deleted again" officer partition delete web --force --yes
+check "the partition is deleted again" officer partition delete web --force --yes
 run officer partition purge web --yes
 check "it is restored from the backup" prints "130 keys" guide officer 'backup restore-partition' --yes
 partition=web
