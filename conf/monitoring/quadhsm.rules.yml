@@ -1,4 +1,4 @@
-# Prometheus alerts for Quadhsm. doc/guides/monitoring.md says what to do about each.
+# Prometheus alerts for Quadhsm. doc/alerts.md says what to do about each.
 #
 # One fault raises one alert. What a fault brings with it does not: without a majority, for example, the dead
 # nodes raise no alerts of their own. Give the nodes of each cluster a label "cluster" in the scrape configuration.

@@ -1,6 +1,6 @@
 /* The tables of all findings and notices. Whatever an application would notice has a row here.
  * After a change, run tests/checks/findings.py with --write, which writes the tables of
- * doc/guides/monitoring.md and compares the rows with the alerts and the errors. */
+ * doc/findings.md and compares the rows with the alerts and the errors. */
 #ifndef QH_HEALTH_KINDS_H
 #define QH_HEALTH_KINDS_H
 
@@ -10,15 +10,15 @@
  *   degrades  A cluster is not healthy while it has such a finding. Rolling upgrades wait for that.
  *   alerts    those of conf/monitoring/quadhsm.rules.yml that report the fault, without "Quadhsm".
  *   errors    those of base/err.h that the fault can cause in a program, without "QH_".
- *   meaning   is the Markdown for the manual. */
+ *   meaning   is the Markdown for doc/findings.md. */
 #define FINDING_KINDS(X)                                                                           \
     X(NO_QUORUM, "no_quorum", true, "NoMajority", "ENOQUORUM ETIMEOUT EUNKNOWN ENOTLEADER EBUSY",  \
       "changes wait, because no connected majority can store them")                                \
     X(NO_LEADER, "no_leader", true, "NoMajority", "ENOQUORUM ETIMEOUT EUNKNOWN ENOTLEADER EBUSY",  \
       "changes wait for an election")                                                              \
     X(NO_KEYS, "no_keys", true, "NoKeys", "ECONN ELOCKED ESTALE EUNRECORDED",                      \
-      "no node is ready, or [staleness or audit rules](rules.md) stop all partitions on all "      \
-      "nodes")                                                                                     \
+      "no node is ready, or [staleness or audit rules](guides/rules.md) stop all partitions on "   \
+      "all nodes")                                                                                 \
     X(MAX_STALENESS, "max_staleness", true, "NoMajority", "ESTALE",                                \
       "a node has been cut off for longer than a partition allows, and refuses it; if no node is " \
       "named, all nodes do")                                                                       \
@@ -40,22 +40,22 @@
       "the node sends, but receives nothing")                                                      \
     X(REFUSED, "refused", true, "PeerRefused", "ENOQUORUM",                                        \
       "the node's peers reach it, but [refuse "                                                    \
-      "it](../troubleshooting.md#a-node-that-its-peers-refuse)")                                   \
+      "it](troubleshooting.md#a-node-that-its-peers-refuse)")                                      \
     X(NARROW_PATH, "narrow_path", true, "PathNarrow", "ETIMEOUT EUNKNOWN",                         \
       "the path from the node to a peer [drops large "                                             \
-      "packets](../requirements.md#network-and-mtu)")                                              \
+      "packets](requirements.md#network-and-mtu)")                                                 \
     X(HANGS, "hangs", true, "NodeHangs", "ETIMEOUT EUNKNOWN",                                      \
       "the node's control thread, which runs Raft, is stuck")                                      \
     X(DISK_STALLED, "disk_stalled", true, "DiskStalled", "EBUSY ETIMEOUT EUNKNOWN",                \
       "a write to the node's disk does not finish")                                                \
     X(DISK_FULL, "disk_full", true, "DiskLow", "",                                                 \
-      "the node's disk is [almost full](disk-space.md#the-levels), or full")                       \
+      "the node's disk is [almost full](guides/disk-space.md#the-levels), or full")                \
     X(NO_SPACE, "no_space", true, "NoSpace", "ENOSPACE",                                           \
       "no majority of the voters has the space that it needs, so changes that grow the store are " \
       "refused")                                                                                   \
     X(DISK_FAULT, "disk_fault", true, "DiskFault", "ENOSPACE EIO ENOQUORUM",                       \
-      "the node [cannot write](disk-space.md#a-node-that-cannot-write), for example because its "  \
-      "disk is full or read-only")                                                                 \
+      "the node [cannot write](guides/disk-space.md#a-node-that-cannot-write), for example "       \
+      "because its disk is full or read-only")                                                     \
     X(DOUBTFUL, "doubtful", true, "MemberNotReady", "ESTALE",                                      \
       "the node has returned with an older copy of its data or a doubtful count of starts; it "    \
       "neither serves nor counts until a leader has caught it up")                                 \
@@ -89,7 +89,7 @@
     X(LEFT_OUT, "left_out", true, "MemberNotReady", "ESTALE",                                      \
       "the cluster was recovered without the node")                                                \
     X(SELF_TEST, "self_test", true, "ComputesWrongly", "ESYSTEM",                                  \
-      "the node [failed a self-test](operating.md#self-tests-and-wrong-results)")                  \
+      "the node [failed a self-test](guides/operating.md#self-tests-and-wrong-results)")           \
     X(WRONG_RESULTS, "wrong_results", true, "ComputesWrongly", "ESYSTEM",                          \
       "the node's hardware computed wrong results, which it withheld")                             \
     X(CONGESTED, "congested", true, "Congested", "EBUSY ETIMEOUT",                                 \
@@ -98,28 +98,28 @@
     X(STORE_FULL, "store_full", true, "StoreFull", "ELIMIT",                                       \
       "the store has reached its limit, so new objects are refused")                               \
     X(FROZEN, "frozen", true, "Frozen", "EREFUSED",                                                \
-      "the cluster [refuses changes](backup.md#freeze-the-cluster)")                               \
+      "the cluster [refuses changes](guides/backup.md#freeze-the-cluster)")                        \
     X(STOLEN, "stolen", true, "StolenMember", "",                                                  \
-      "a member has the name or address of a [stolen host](reseal.md#stolen-hosts)")               \
+      "a member has the name or address of a [stolen host](guides/reseal.md#stolen-hosts)")        \
     X(SECRETS_PENDING, "secrets_pending", true, "SecretsPending", "",                              \
       "the recovery secret or the unlock shares are [not handed "                                  \
-      "out](reseal.md#secrets-that-are-not-handed-out)")                                           \
+      "out](guides/reseal.md#secrets-that-are-not-handed-out)")                                    \
     X(PIN_LOCKED, "pin_locked", false, "RoleLocked UserLocked", "EPINLOCKED",                      \
       "wrong PINs have locked a role or a user, for one client or for all")                        \
     X(PIN_LAST_TRY, "pin_last_try", false, "CredentialNeedsCare", "EPIN",                          \
       "a client has one try left for a role's PIN, and [pkcs11-provider will not use "             \
-      "it](tls-servers.md#when-the-pin-is-changed)")                                               \
+      "it](guides/tls-servers.md#when-the-pin-is-changed)")                                        \
     X(PARTITION_CLOSED, "partition_closed", false, "PartitionClosed", "EBUSY",                     \
       "the keys of a partition are still being restored; it is critical if they come from a "      \
       "backup, because only the command can finish that")                                          \
     X(CRASHED, "crashed", false, "NodeCrashed", "ECRASHED",                                        \
-      "the node [has crashed](operating.md#a-request-that-crashes-nodes) in the last day")         \
+      "the node [has crashed](guides/operating.md#a-request-that-crashes-nodes) in the last day")  \
     X(QUARANTINE, "quarantine", false, "NodeCrashed", "ESYSTEM",                                   \
       "the node has crashed repeatedly, and refuses the request that was running")                 \
     X(GATEWAY, "gateway", false, "GatewayMissing GatewayDown GatewayCutOff", "",                   \
-      "a known [gateway](#gateways) is missing")                                                   \
+      "a known [gateway](guides/monitoring.md#gateways) is missing")                               \
     X(GATEWAY_USERS, "gateway_users", false, "GatewayLacksUsers", "EPERM",                         \
-      "users wait for the [successor of a revoked gateway](disasters.md#lost-a-gateway)")          \
+      "users wait for the [successor of a revoked gateway](guides/disasters.md#lost-a-gateway)")   \
     X(CERTIFICATE, "certificate", false, "CertificateEnds", "ETLS",                                \
       "a certificate is expiring, or has expired")                                                 \
     X(BACKUP, "backup", false, "BackupsStopped BackupsNotCopied BackupCopyFailed", "",             \
@@ -127,29 +127,31 @@
     X(ROOM, "room", false, "PartitionFull StoreFull", "ELIMIT",                                    \
       "the objects of a partition, the clients or the store are near their limit")                 \
     X(CREDENTIAL_ENDS, "credential_ends", false, "CredentialNeedsCare", "EPIN ETICKET",            \
-      "a program's credential [is expiring](programs.md#before-a-credential-ends)")                \
+      "a program's credential [is expiring](guides/programs.md#before-a-credential-ends)")         \
     X(CREDENTIAL_WEAK, "credential_weak", false, "CredentialNeedsCare", "",                        \
       "a login has revealed a weak key")                                                           \
     X(CREDENTIAL_CLASH, "credential_clash", false, "CredentialNeedsCare", "",                      \
-      "a login has revealed [two matching users](programs.md#certificates)")                       \
+      "a login has revealed [two matching users](guides/programs.md#certificates)")                \
     X(ISSUER_LATE, "issuer_late", false, "CredentialNeedsCare", "EPIN",                            \
       "the keys of an issuer of JWTs are [not being "                                              \
-      "refreshed](issuers.md#refresh-the-keys-each-minute)")                                       \
+      "refreshed](guides/issuers.md#refresh-the-keys-each-minute)")                                \
     X(ROTATION_OVERDUE, "rotation_overdue", false, "RotationOverdue", "",                          \
-      "a [scheduled rotation](rotation.md) is more than an hour late")                             \
+      "a [scheduled rotation](guides/rotation.md) is more than an hour late")                      \
     X(AUDIT, "audit", false, "AuditNeedsExport AuditEventsLost AuditFullOfOfficers", "",           \
-      "the audit trail [needs an export](audit.md#how-long-events-are-kept), dropped unexported "  \
-      "events, or is filling with officer events")                                                 \
+      "the audit trail [needs an export](guides/audit.md#how-long-events-are-kept), dropped "      \
+      "unexported events, or is filling with officer events")                                      \
     X(EXPOSURE, "exposure", false, "SecretsExposed", "",                                           \
-      "[a thief had](reseal.md#replace-what-the-thief-had) keys, PINs or credentials that are "    \
-      "neither replaced nor acknowledged")                                                         \
+      "[a thief had](guides/reseal.md#replace-what-the-thief-had) keys, PINs or credentials that " \
+      "are neither replaced nor acknowledged")                                                     \
     X(WORN_KEY, "worn_key", false, "KeyWorn", "",                                                  \
       "a key that still encrypts has reached half its [AES-GCM "                                   \
-      "limit](rotation.md#the-limit-of-aes-gcm)")                                                  \
+      "limit](guides/rotation.md#the-limit-of-aes-gcm)")                                           \
     X(DUPLICATE, "duplicate", false, "PeerRefused", "",                                            \
-      "a [copy of the node](operating.md#copies-of-machines) was refused in the last 10 minutes")  \
+      "a [copy of the node](guides/operating.md#copies-of-machines) was refused in the last 10 "   \
+      "minutes")                                                                                   \
     X(FORGOTTEN, "forgotten", false, "", "",                                                       \
-      "[a firewall lost its state](operating.md#firewalls-between-nodes) in the last 10 minutes")  \
+      "[a firewall lost its state](guides/operating.md#firewalls-between-nodes) in the last 10 "   \
+      "minutes")                                                                                   \
     X(PREFERRED, "preferred", false, "LeaderNotPreferred", "",                                     \
       "the leader is outside the first preferred region with a ready voter, or no voter in a "     \
       "preferred region can lead")                                                                 \
@@ -161,7 +163,8 @@
     X(CLOCKS, "clocks", false, "ClockWrong", "ECLOCK", "the nodes' clocks differ")                 \
     X(VERSIONS, "versions", false, "", "EUNSUPPORTED", "the nodes' builds differ")                 \
     X(TIMING, "timing", false, "", "", "the nodes' settings of `timing` differ")                   \
-    X(INVARIANT, "invariant", false, "", "", "the owner has [no way back](disasters.md)")          \
+    X(INVARIANT, "invariant", false, "", "",                                                       \
+      "the owner has [no way back](guides/disasters.md#what-the-cluster-refuses)")                 \
     X(RESERVE, "reserve", false, "", "", "fewer nodes can fail than `--can-lose` asks for")        \
     FINDING_FLAGS(X)
 
@@ -182,8 +185,8 @@
       "add nodes or processors, or send less; the metric quadhsm_operations_total shows the load " \
       "of each partition")                                                                         \
     X(USES_UNEXPORTED, "uses_unexported", false, "UsesNeedExport", "",                             \
-      "uses of keys that nobody has exported fill 80 % of the node's [usage log](audit.md), "      \
-      "which drops the oldest ones when it is full",                                               \
+      "uses of keys that nobody has exported fill 80 % of the node's [usage "                      \
+      "log](guides/audit.md), which drops the oldest ones when it is full",                        \
       "has a usage log that is almost full of unexported uses of keys, and drops the oldest ones " \
       "at audit.keep_mb",                                                                          \
       "needs an export of its uses", "have usage logs that need an export",                        \
@@ -219,14 +222,15 @@
     X(NO_LOGIN, "no_login", "keys can be used without a login")                                    \
     X(EXTRACTABLE, "extractable", "keys can be exported")                                          \
     X(HAND_OUT, "hand_out", "keys can be handed out to programs")                                  \
-    X(UNFIXED_KEYS, "unfixed_keys", "a partition lacks [the rule](rules.md) `fixed-keys`")         \
-    X(SHARED_PIN, "shared_pin", "a shared PIN can use all keys beside [limited users](rights.md)") \
+    X(UNFIXED_KEYS, "unfixed_keys", "a partition lacks [the rule](guides/rules.md) `fixed-keys`")  \
+    X(SHARED_PIN, "shared_pin",                                                                    \
+      "a shared PIN can use all keys beside [limited users](guides/rights.md)")                    \
     X(LIBP11, "libp11",                                                                            \
       "a public or private key is neither RSA nor EC, so OpenSSL's engine libp11 0.4.12 finds no " \
       "key in its partition")                                                                      \
     X(KEYS_NOT_COUNTED, "keys_not_counted",                                                        \
       "the client is no administrator's, or the nodes are too old to count keys")                  \
     X(FORMAT_HELD, "format_held",                                                                  \
-      "a [hold](../upgrading.md#hold-the-format) has kept a newer format back for 14 days")
+      "a [hold](upgrading.md#hold-the-format) has kept a newer format back for 14 days")
 
 #endif

@@ -5,7 +5,7 @@ usage: findings.py TREE [--write]
 * Each alert reports a finding of src/health/kinds.h, or has a reason here why no program notices its fault.
 * Each error is explained by a finding, or is listed here as one that the state of the cluster does not cause.
 * Each flag of a node has its finding.
-* The tables in doc/guides/monitoring.md are those that --write makes.
+* The tables in doc/findings.md are those that --write makes.
 
 It then plants one breach of each rule in a copy in memory, which must be found.
 """
@@ -21,7 +21,7 @@ KINDS = "src/health/kinds.h"
 FLAGS = "src/base/node_flag.h"
 ERRORS = "src/base/err.h"
 RULES = "conf/monitoring/quadhsm.rules.yml"
-GUIDE = "doc/guides/monitoring.md"
+GUIDE = "doc/findings.md"
 
 ALERTS_WITHOUT_FINDING = {
     "Prometheus is set up wrongly": "NoMetrics NotScraped ClustersMixed",

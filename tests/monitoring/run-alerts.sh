@@ -17,14 +17,14 @@ rules_fit() {
     local unit
 
     for unit in minutes hours; do
-        python3 "$here/alerts.py" "$unit" "$rules" "$top_srcdir/doc/guides/monitoring.md" \
+        python3 "$here/alerts.py" "$unit" "$rules" "$top_srcdir/doc/alerts.md" \
             "$top_srcdir/src/health/kinds.h" >"$work/$unit.yml" && promtool test rules "$work/$unit.yml" || return 1
     done
 }
 
 # The queries of the dashboard are read as rules.
 dashboard_fits() {
-    python3 "$here/dashboard.py" "${rules%/*}/grafana-dashboard.json" "$rules" "$top_srcdir"/doc/guides/{monitoring,gateway}.md \
+    python3 "$here/dashboard.py" "${rules%/*}/grafana-dashboard.json" "$rules" "$top_srcdir"/doc/{metrics,guides/gateway}.md \
         >"$work/dashboard.yml" && promtool check rules "$work/dashboard.yml"
 }
 

@@ -49,13 +49,29 @@ shows() { # NODE SAMPLE OPERATOR NUMBER
         'BEGIN { exit !(op == "==" ? a == b : op == ">" ? a > b : op == "<" ? a < b : 0) }'
 }
 
-# Every metric stands in the guide, and the node has every metric of the guide, except those of a snapshot that it
-# does not have yet, and of sensors.
-guide_is_complete() {
+# Prints "METRIC LABEL" for each label that the samples of a node have.
+labels_shown() { # NODE
+    by_local "$1" | awk '
+        $2 == "TYPE" { metric = $3 }
+        /^#/ { next }
+        { gsub(/"[^"]*"/, ""); for (n = split($1, part, /[{,]/); n > 1; n--) if (part[n] !~ /^le=/) print metric, part[n] }
+    ' | sed 's/=.*//' | sort -u
+}
+
+# Every metric stands in the reference, and the node has every metric of the reference, except those of a snapshot that it
+# does not have yet, and of sensors. A metric that has samples with labels has those of its row.
+reference_is_complete() {
+    local reference=$top_srcdir/doc/metrics.md
+
     by_local alpha | sed -n 's/^# TYPE \([^ ]*\) .*/\1/p' | sort >"$work/shown"
-    sed -n '/^## Metrics/,$p' "$guide" | grep -oE '^\| `[a-z_]+' | tr -d '|` ' | sort >"$work/told"
+    grep -oE '^\| `[a-z_]+' "$reference" | tr -d '|` ' | sort >"$work/told"
     comm -3 "$work/told" "$work/shown" >"$work/differ"
-    not grep -vE '^quadhsm_(hardware_[a-z_]+|snapshot_(timestamp_seconds|size_bytes))$' "$work/differ"
+    not grep -vE '^quadhsm_(hardware_[a-z_]+|snapshot_(timestamp_seconds|size_bytes))$' "$work/differ" || return 1
+    labels_shown alpha >"$work/labels" && [ -s "$work/labels" ] || return 1
+    tr -d '` ' <"$reference" | awk -F '|' '
+        FILENAME == ARGV[1] { split($0, word, " "); labelled[word[1]]; next }
+        $2 in labelled { for (n = split($3, label, ","); n > 0; n--) print $2, label[n] }
+    ' "$work/labels" - | sort | diff - "$work/labels"
 }
 
 # The guide's configuration, with this cluster's address and a client's folder.
@@ -103,7 +119,7 @@ check "nor at the witness" prints 'role="witness"\} 1$' by_local omega
 check "without metrics in its configuration a node does not listen" not listens "$net.2" 7602
 check "promtool finds nothing to improve" is_clean alpha
 check "nor at the witness" is_clean omega
-check "the guide has every metric" soon guide_is_complete
+check "the reference has every metric, with its labels" soon reference_is_complete
 check "no key is named" not grep -q '"key"' "$work/metrics"
 
 check "Prometheus takes the guide's configuration" prometheus_start

@@ -1,4 +1,4 @@
-/* Writes the metrics of a node. Each function writes a part. doc/guides/monitoring.md has the list.
+/* Writes the metrics of a node. Each function writes a part. doc/metrics.md has the list.
  *
  * No metric names a key, a client or a user.
  *
