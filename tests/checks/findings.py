@@ -134,7 +134,8 @@ def main(top: pathlib.Path, write: bool) -> bool:
     for name, old, new, expected in PLANTED:
         if not any(expected in breach for breach in breaches({**tree, name: tree[name].replace(old, new)})):
             failures.append(f"a planted breach was not found: {expected}")
-    print(*failures, f"{int(not failures)} passed, {len(failures)} failed", sep="\n")
+    for failure in failures:
+        print(failure)
     return not failures
 
 
