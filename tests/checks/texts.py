@@ -4,7 +4,7 @@ usage: texts.py TREE
 
 * QH_ELIMIT comes only from explain_limit(), from the limit of a field, or together with a text of explain_text(), and the text has a value.
 * A message that calls something "too long", "too many" or the like has a value.
-* doc/limits.md has each constant of such texts, and each of its values is that of the source.
+* doc/limits.md has each constant of such texts, and each value of its summary and its tables is that of the source.
 * The source has each message and each PKCS#11 error that doc/troubleshooting.md quotes.
 
 It then plants one breach of each rule in a copy in memory, which must be found.
@@ -117,7 +117,10 @@ def value_of(defined: dict[str, dict[str, str]], name: str, path: str = "") -> i
 def check_limits(tree: Tree) -> Iterator[str]:
     defined = definitions(tree)
     listed = set()
-    for row in re.findall(r"^\| (?!what |--- )(.*) \|$", tree[LIMITS], re.M):
+    # An item of the summary is read like a row. A comment at its end has the sources.
+    items = re.findall(r"^\* (.*?)(?: <!-- (.*) -->)?$", tree[LIMITS].split("\n## ")[0].replace("**", ""), re.M)
+    summary = [f"{text} | {text} | {names}" for text, names in items]
+    for row in summary + re.findall(r"^\| (?!what |--- )(.*) \|$", tree[LIMITS], re.M):
         cells = [cell.strip() for cell in row.split("|")]
         names = re.findall(r"`(\w+)`(?: in `([^`]+)`)?", cells[-1])
         figures = re.findall(rf"(\d+(?:,\d{{3}})*)(?: ({'|'.join(UNITS)}))?", cells[1])
