@@ -1,6 +1,7 @@
 #!/bin/sh
 # The check of the documents: every relative link, the heading that a link names,
 # and every path of the tree that a Markdown file names in `code` exists.
+# The table of doc/releases.md agrees with the rest, and no other page of the manual names its commits.
 #
 # Reads top_srcdir. Prints each breach as FILE: what, then "N passed, N failed".
 set -u
@@ -44,6 +45,59 @@ list_paths() { # FILE
     grep -oE '`[^`]+`' "$1" | tr -d '`' | awk '{ print $1 }' |
         grep -E '^(\./)?(src|raft-glue|tests|tools|scripts|conf|doc|proto|m4|\.ci)/' | grep -vE '[<*{]|/x\.|fuzz_x|test_x|\.\.\.'
 }
+
+releases=doc/releases.md
+release_row='^\| ([0-9]+\.[0-9]+\.[0-9]+) \| ([0-9]{4}-[0-9]{2}-[0-9]{2}) \| ([0-9a-f]{7,40}) \| ([0-9]+) \|.*'
+
+# A clone may belong to another user, which git refuses without safe.directory.
+read_git() { # ARGUMENT...
+    git -c safe.directory="$PWD" "$@" 2>/dev/null
+}
+
+# The first release has format version 1, and no header that says so.
+format_of() { # COMMIT
+    read_git show "$1:src/hsm/formats.h" | sed -n 's/^#define FORMAT_CURRENT (\{0,1\}\([0-9][0-9]*\)u.*/\1/p' | grep . || echo 1
+}
+
+# The names that the first `case` of released-build.sh accepts.
+list_released_builds() {
+    sed -n '/^case /,/^esac/s/^\([0-9a-f][^)]*\)).*/\1/p' tests/lib/released-build.sh | tr -s ' |' '\n'
+}
+
+check_release() { # NUMBER DATE COMMIT
+    grep -qsxF "## $1 ($2)" NEWS.md || echo "NEWS.md: has no heading \"## $1 ($2)\", as $releases demands"
+    # Seven digits also find a longer or a shorter spelling of the commit.
+    grep -rIlsiF "$(printf %.7s "$3")" README.md NEWS.md SECURITY.md doc | grep -vxF "$releases" |
+        sed "s/\$/: names the commit $3; write $1 instead/"
+    case $1 in
+    0.*) list_released_builds | grep -qxF "$3" || echo "$releases: tests/lib/released-build.sh does not know the commit $3 of $1" ;;
+    esac
+}
+
+check_history() { # NUMBER COMMIT FORMAT
+    if ! read_git cat-file -e "$2^{commit}"; then
+        echo "$releases: the commit $2 of $1 is not in the history"
+    elif [ "$(format_of "$2")" != "$3" ]; then
+        echo "$releases: $1 has format version $(format_of "$2"), not $3"
+    fi
+}
+
+check_releases() {
+    grep '^|' "$releases" | tail -n +3 | grep -vE "$release_row" | sed "s#^#$releases: this is no row of a release: #"
+    sed -nE "s/$release_row/\\1 \\2 \\3 \\4/p" "$releases" | sort -V >"$work/releases"
+    read -r _ _ first _ <"$work/releases" || echo "$releases: has no release"
+    older_format=
+    while read -r number date commit format; do
+        check_release "$number" "$date" "$commit"
+        [ "$format" = "$older_format" ] || grep -qsF "| $format | $number |" doc/upgrading.md ||
+            echo "doc/upgrading.md: does not say that $number has brought format version $format"
+        older_format=$format
+        # A tarball or a shallow clone lacks the first release, and cannot tell a wrong commit from a missing one.
+        ! read_git cat-file -e "$first^{commit}" || check_history "$number" "$commit" "$format"
+    done <"$work/releases"
+}
+
+[ ! -f "$releases" ] || check_releases >>"$work/breaches"
 
 while read -r file; do
     folder=$(dirname "$file")
