@@ -6,6 +6,8 @@ COMMAND-PAGE is the quadhsm.1 of a build. OUTPUT is replaced.
 
 The Markdown is written for the repository, so MkDocs gets copies with other links. A link to Markdown outside doc/ brings
 that page into the manual. A link to any other file or folder leads to a page that shows the linked files of this folder.
+
+The search is for owners, so it leaves out the developer's book.
 """
 import json
 import pathlib
@@ -15,15 +17,16 @@ import shutil
 import subprocess
 import sys
 import tempfile
-from collections.abc import Iterable
+from collections.abc import Iterable, Iterator
 
 import links
 import manpages
 
 # The pages that no other rule of navigation() places. An entry is a path in the tree.
-GETTING_STARTED = ["README.md", "doc/concepts.md", "doc/guides/tutorial.md", "doc/guarantees.md", "doc/requirements.md",
-                   "doc/known-limitations.md", "doc/platforms.md", "doc/glossary.md"]
-REFERENCE = ["doc/troubleshooting.md", "doc/releases.md", "NEWS.md", "doc/upgrading.md", "doc/limits.md", "doc/mechanisms.md",
+EVALUATE = ["README.md", "doc/try.md", "doc/concepts.md", "doc/guarantees.md", "doc/known-limitations.md"]
+FIRST_GUIDES = ["doc/guides/README.md", "doc/guides/tutorial.md"]
+REFERENCE = ["doc/troubleshooting.md", "doc/glossary.md", "doc/requirements.md", "doc/platforms.md", "NEWS.md", "doc/releases.md",
+             "doc/upgrading.md", "doc/limits.md", "doc/findings.md", "doc/alerts.md", "doc/metrics.md", "doc/mechanisms.md",
              "doc/dialects.md", "doc/roles.md", "doc/performance.md", "doc/threat-model.md", "SECURITY.md"]
 INTERNALS = ["doc/architecture.md", "doc/raft-guard.md", "doc/history.md"]
 DEVELOPMENT = ["CONTRIBUTING.md", "HACKING.md", "doc/internals/source.md", "doc/internals/recipes.md", "doc/testing.md",
@@ -31,7 +34,8 @@ DEVELOPMENT = ["CONTRIBUTING.md", "HACKING.md", "doc/internals/source.md", "doc/
 # The guides name these files without linking to each.
 EXAMPLES = ["conf", "conf/deploy", "doc/examples"]
 
-GUIDES = "doc/guides/README.md"
+GUIDES = FIRST_GUIDES[0]
+BOOK = "Developer's book"  # the part that the search leaves out
 IMAGES = (".png", ".svg")
 LANGUAGES = {".c": "c", ".go": "go", ".h": "c", ".java": "java", ".js": "javascript", ".json": "json", ".py": "python",
              ".yaml": "yaml", ".yml": "yaml"}
@@ -52,6 +56,15 @@ def resolve(page: str, link: str) -> str:
     return posixpath.normpath(posixpath.join(posixpath.dirname(page), link))
 
 
+def places_in(entries: list[Entry], part: str = "") -> Iterator[str]:
+    """Yields the pages of the navigation, or only those of one of its parts."""
+    for entry in entries:
+        if isinstance(entry, str):
+            yield entry
+        else:
+            yield from (place for title, inner in entry.items() if part in ("", title) for place in places_in(inner))
+
+
 class Manual:
     def __init__(self, tree: pathlib.Path, command_page: pathlib.Path) -> None:
         self.tree = tree
@@ -61,7 +74,7 @@ class Manual:
         self.listings: dict[str, set[str]] = {}  # the names of the files, by folder
         for folder in EXAMPLES:
             self.include(folder, "")
-        self.documents += [path for path in GETTING_STARTED + REFERENCE + DEVELOPMENT if path not in self.documents]
+        self.documents += [path for path in EVALUATE + REFERENCE + DEVELOPMENT if path not in self.documents]
         for path in self.documents:  # the list grows while links are followed
             self.pages[place_of(path)] = self.relink(path)
         for folder, names in sorted(self.listings.items()):
@@ -145,17 +158,17 @@ class Manual:
         def generated(title: str, pattern: str) -> list[Entry]:
             return section(title, (page for page in self.pages if re.match(pattern, page)))
 
-        guides = pages([GUIDES])
+        guides = pages(FIRST_GUIDES)
         for title, text in re.findall(r"^## ([^\n]*)(.*?)(?=^## |\Z)", self.read(GUIDES), re.M | re.S):
             guides += section(title, self.linked(GUIDES, text, "doc/guides"))
         subsystems = self.linked(INTERNALS[0], self.read(INTERNALS[0]), "doc/internals") + self.find("doc/internals/*.md")
         outside = [path for path in self.documents if not path.startswith("doc/")]
         return [
-            {"Getting started": pages(GETTING_STARTED)},
+            {"Evaluate": pages(EVALUATE)},
             {"Guides": guides},
             {"Reference": pages(REFERENCE) + generated("Commands", "commands/") + generated("Man pages", r"man/.*[^3]\.md")
              + generated("The C library", "man/") + generated("Files", "files/")},
-            {"Internals": pages(INTERNALS) + section("Development", DEVELOPMENT + outside) + section("Subsystems", subsystems)
+            {BOOK: pages(INTERNALS) + section("Development", DEVELOPMENT + outside) + section("Subsystems", subsystems)
              + section("Decisions", self.find("doc/decisions/*.md"))},
         ]
 
@@ -178,13 +191,25 @@ def prune(site: pathlib.Path) -> None:
         path.unlink()
 
 
+def leave_out_of_search(site: pathlib.Path, places: Iterable[str]) -> None:
+    """Material 8.2 has no setting for this, so the pages are removed from the finished index."""
+    pages = {place.removesuffix("README.md") + "index.html" if posixpath.basename(place) == "README.md"
+             else place.removesuffix(".md") + ".html" for place in places}
+    path = site / "search/search_index.json"
+    index = json.loads(path.read_text(encoding="utf-8"))
+    index["docs"] = [entry for entry in index["docs"] if entry["location"].partition("#")[0] not in pages]
+    path.write_text(json.dumps(index, sort_keys=True, separators=(",", ":")), encoding="utf-8")
+
+
 def main() -> int:
     tree, command_page, site = (pathlib.Path(argument).resolve() for argument in sys.argv[1:])
+    manual = Manual(tree, command_page)
     with tempfile.TemporaryDirectory() as folder:
-        Manual(tree, command_page).write(pathlib.Path(folder))
+        manual.write(pathlib.Path(folder))
         if subprocess.run(["mkdocs", "build", "--quiet", "--site-dir", site], cwd=folder).returncode != 0:
             return 1
     prune(site)
+    leave_out_of_search(site, places_in(manual.navigation(), BOOK))
     return links.report(site)
 
 

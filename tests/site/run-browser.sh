@@ -41,6 +41,7 @@ guarantees quorum
 requirements ports
 requirements sizing
 END
+check "it finds an alert" prints '^alerts\.html' search index.html QuadhsmSlowNetwork
 check "it finds nothing for an unknown word" prints '^No matching documents$' search index.html zyzzyva
 check "the copy button leaves out the prompt" prints '^QUADHSM_LOG=trace pkcs11-tool' search troubleshooting.html copy:--keypairgen
 check "and the output, but not a continued line" test "$(sed 1d "$work/printed")" = '    --login --keypairgen --key-type rsa:1024'
