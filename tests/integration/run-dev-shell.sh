@@ -1,5 +1,5 @@
 #!/bin/bash
-# The shell of `quadhsm dev`: the README's lost region, `dev stop` and `dev start`, the status pages, and each command without a
+# The shell of `quadhsm dev`: doc/try.md, `dev stop` and `dev start`, the status pages, and each command without a
 # PIN. Ends with "N passed, N failed".
 # shellcheck disable=SC2317 # check calls the functions
 set -u
@@ -8,29 +8,71 @@ set -u
 # shellcheck source=tests/lib/guide.sh
 . "$(dirname "$0")/../lib/guide.sh"
 
-need curl openssl python3 setsid
+need curl openssl pkcs11-tool python3 setsid
 
 export XDG_RUNTIME_DIR=$work
 cd "$work" || exit 1
 
 page() { curl -sSf --noproxy '*' "$1"; }
 
-# ---- the README, in a folder of a release that had neither a witness nor pages
+# Runs a command of doc/try.md in the environment of its shell.
+# shellcheck source=/dev/null
+try() (. hsm/env && guide_sh "$@") # WORDS
+
+# The status ends with 5 without a quorum.
+status_is_as_shown() { # WORDS OF THE PAGE'S LINE
+    local line
+
+    line=$(grep -F -- "$1" "$top_srcdir/doc/try.md") || return 1
+    try 'quadhsm status' >status
+    grep -xF -- "$line" status || { cat status && return 1; }
+}
+
+# ---- doc/try.md, in a folder of a release that had neither a witness nor pages
 
 run "$quadhsm" dev --dir hsm -- "$quadhsm" key generate --type aes:256 --name old
 run rm hsm/quadhsm-dev/alpha.page.json
-guide_open README.md 'Lose a region'
-mapfile -t readme < <(guide_block "$top_srcdir/README.md" 'Lose a region')
+run cp "$top_srcdir/README.md" .
+run mkdir build
+guide_open doc/try.md
 # The first command would build the tree in build/, and pass its further options to `quadhsm dev`.
-lose_region() {
-    cp "$top_srcdir/README.md" . && mkdir build || return 1
-    # shellcheck disable=SC2086 # the options are words
-    printf '%s\n' "${readme[@]:1}" | PATH=$bin:$PATH quadhsm dev --dir hsm ${readme[0]#scripts/quickstart --shell } -- sh -e
-}
-check "the README's commands succeed" prints '^running: gamma, delta, witness; stopped: alpha, beta$' lose_region
-for command in "${readme[@]}"; do
-    guide_done "$command"
+first=$(guide_block "$top_srcdir/doc/try.md" 'Start a cluster' | head -n 1)
+# shellcheck disable=SC2086 # the options are words
+process_start try "$quadhsm" dev --dir hsm ${first#scripts/quickstart --shell }
+run process_soon try grep -q '^Ctrl-C' try.log
+guide_done "$first"
+guide_place='Start a cluster'
+check "the cluster is healthy, as the page shows" soon status_is_as_shown 'healthy: '
+guide_place=Sign
+for words in 'key generate' 'key public' 'key sign' pkcs11-tool; do
+    check "signing: $words" try "$words"
 done
+check "OpenSSL accepts the command's signature" prints '^Verified OK$' try 'signature build/first.sig'
+check "and that of the module" prints '^Verified OK$' try 'signature build/module.sig'
+guide_place='Lose a region'
+for words in 'dev stop' 'key sign' 'key generate'; do
+    check "without a region: $words" try "$words"
+done
+check "it is degraded, as the page shows" soon status_is_as_shown 'degraded: '
+guide_place='Lose the majority'
+check "a third node is stopped" try 'dev stop'
+check "the last data node signs" try 'key sign'
+check_refused "but makes no key" 5 'changes wait' try 'key generate'
+guide_done 'quadhsm key generate late'
+check "it has no quorum, as the page shows" soon status_is_as_shown 'no quorum: '
+guide_done 'quadhsm status'
+check "the nodes start again" prints 'stopped: none' try 'dev start'
+check "the list has the key of the outage" prints ' meanwhile ' try 'key list'
+check "but not the refused one" not grep ' late ' printed
+guide_place='Undo a mistake'
+for words in 'backup secret' 'backup create' 'key destroy' restore-key; do
+    check "undoing: $words" try "$words"
+done
+check "the trail has the key's destruction" prints 'destroy' try 'audit list'
+guide_place=
+check_refused "the doctor objects" 1 '^cluster dev is not ready for production$' try doctor
+guide_done 'quadhsm doctor'
+check "the cluster ends" process_stop try
 guide_close
 
 # ---- stopping and starting
@@ -58,7 +100,7 @@ check "so does the page" soon prints 'region east' page "$QUADHSM_DEV_PAGE"
 check "node status asks a node that runs" prints '^node +gamma' "$quadhsm" node status
 check "the answer names another page when that one goes" prints '^status page of gamma: ' "$quadhsm" dev stop delta witness
 check "which works" page "$(grep -o 'http://.*' printed)"
-check "the last node signs" "$quadhsm" key sign before --in README.md --out last.sig
+check "the last node signs" "$quadhsm" key sign release --in README.md --out last.sig
 check "all nodes can be stopped" prints '"running": \[\]' "$quadhsm" dev stop west --json
 check "one starts without a majority" prints '^running: beta;' "$quadhsm" dev start beta
 run mv "$QUADHSM_DEV_HOME/alpha/node.yaml" aside
@@ -90,7 +132,7 @@ cluster token --out token
 cluster transfer gamma | gamma
 cluster unlock-policy
 cluster unlock-shares --need 2 --of 2 --out shares
-backup secret --out recovery
+backup secret --out recovery --replace
 backup handed-out 7YQ2-M0FJ | this is neither
 trash keep 7d
 backup create backup
@@ -163,7 +205,7 @@ trash list
 trash restore own
 key destroy own --yes
 trash purge own --yes
-approval ask before --uses 1 --within 1h | approvals are off
+approval ask release --uses 1 --within 1h | approvals are off
 approval list
 approval show 3f2a90c1 | no such approval
 approval sign 3f2a90c1 --key own.pem --yes | no such approval
