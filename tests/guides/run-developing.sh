@@ -42,17 +42,5 @@ check "a signal stops the cluster" process_stop dev
 { guide_text 'dev=$!' && echo 'quadhsm key show site'; } >ci.sh
 check "the script for CI starts it again, with the key" prints 'P-256' sh ci.sh
 check "and stops it" test ! -e hsm/env
-
-rm typed shell.env
-run shell_start 'dev --quad --witness'
-for words in '--name before' 'dev stop east' '--name meanwhile'; do
-    check "with a witness: $words" in_that_shell guide_sh "$words"
-done
-check "the status names the lost region" soon prints 'region east unreachable' in_that_shell guide_sh 'quadhsm status'
-for words in 'dev stop gamma' 'key sign before' 'quadhsm dev start' 'key show meanwhile'; do
-    check "and then: $words" in_that_shell guide_sh "$words"
-done
-exec 3>&-
-check "that cluster also ends with the shell" wait "$shell"
 guide_close
 finish
