@@ -135,6 +135,7 @@ libqh_cli_a_SOURCES = \
 	src/cli/deploy/planner.c \
 	src/cli/deploy/recover.c \
 	src/cli/deploy/relay.c \
+	src/cli/deploy/release/checksums.c src/cli/deploy/release/checksums.h \
 	src/cli/deploy/removed.c \
 	src/cli/deploy/reseal.c \
 	src/cli/deploy/reseal_new.c \

@@ -269,6 +269,7 @@ static const struct config_key cluster_keys[] = {
     {"admin", value_client_name, CLUSTER(admin), .preset = "admin"},
     {"output", value_home_path, CLUSTER(output), .example = "example"},
     {"packages", value_home_path, CLUSTER(packages), .example = "build/package"},
+    {"release_key", value_home_path, CLUSTER(release_key), .example = "release.pem"},
     {"chaos", value_bool, CLUSTER(chaos), .preset = "false"},
     {"hold_format", value_bool, CLUSTER(hold_format), .preset = "false"},
     {"timing", value_choice, CLUSTER(cross_region), .choices = timings, .example = "region"},

@@ -124,9 +124,10 @@ struct deploy_config {
     struct rules_given *rules; /* of each partition, once cli/deploy/rules.h has read them */
     char cluster[64];
     char admin[CLIENT_NAME_LENGTH_MAX + 1];
-    char *output;   /* a folder */
-    char *packages; /* a folder; NULL: none is named */
-    bool chaos;     /* the hosts also get the package quadhsm-chaos */
+    char *output;      /* a folder */
+    char *packages;    /* a folder; NULL: none is named */
+    char *release_key; /* the file of the key that must have signed the packages; NULL: none */
+    bool chaos;        /* the hosts also get the package quadhsm-chaos */
     bool cross_region;
     unsigned client_port, peer_port;
     struct deploy_ssh ssh; /* the defaults of all hosts */

@@ -1,7 +1,7 @@
 /* Fuzzes the files that `quadhsm deploy` reads: the description of a cluster, a client.yaml,
- * rclone's configuration, a destination of backups, and the name of a package. An accepted
- * description has every value in range and yields a valid configuration for each host. A refusal
- * consists of lines that each begin with the file's name. */
+ * rclone's configuration, a destination of backups, the name of a package, and checksums. An
+ * accepted description has every value in range and yields a valid configuration for each host. A
+ * refusal consists of lines that each begin with the file's name. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -11,6 +11,7 @@
 #include "cli/audit/spans.h"
 #include "cli/deploy/edits/edits.h"
 #include "cli/deploy/endpoints.h"
+#include "cli/deploy/release/checksums.h"
 #include "cli/deploy/session.h"
 #include "cli/deploy/rules.h"
 #include "cli/offsite/copies.h"
@@ -176,6 +177,20 @@ static void fuzz_package(const uint8_t *data, size_t size)
     }
 }
 
+/* Only a line with the hash and the name counts. */
+static void fuzz_checksums(const uint8_t *data, size_t size)
+{
+    const struct bytes list = {data, size};
+    struct sums_hash hash = {""};
+
+    if (size > SUMS_HASH_LENGTH) {
+        memcpy(hash.hex, data, SUMS_HASH_LENGTH);
+    }
+    if (checksums_have(list, &hash, "a.deb") && memmem(data, size, "a.deb", 5) == NULL) {
+        abort();
+    }
+}
+
 /* A broken host may print anything, also as its job. */
 static void fuzz_look(const uint8_t *data, size_t size)
 {
@@ -241,6 +256,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     fuzz_rclone(data, size);
     fuzz_destination(data, size);
     fuzz_package(data, size);
+    fuzz_checksums(data, size);
     fuzz_look(data, size);
     return 0;
 }

@@ -12,7 +12,9 @@
 
 #include "base/explain.h"
 #include "base/os/fd.h"
+#include "base/scoped.h"
 #include "base/text.h"
+#include "cli/deploy/release/checksums.h"
 #include "cli/deploy/scripts.h"
 
 #define CHARACTERS "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-+._~%"
@@ -215,6 +217,23 @@ QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_pac
         err = fail(ret_error, QH_ECONFIG, folder,
                    "lacks the package " CHAOS ", which is only for Debian; make it with "
                    "scripts/package, or remove chaos: from the file");
+    }
+    return err;
+}
+
+QH_RESULT deploy_packages_verify(struct deploy_packages *packages, const char *folder,
+                                 struct bytes public_key,
+                                 char ret_error[DEPLOY_PACKAGES_ERROR_ROOM])
+{
+    SCOPED(buffer_free) struct buffer list = {NULL, 0};
+    struct text error = text_begin(ret_error, DEPLOY_PACKAGES_ERROR_ROOM, "");
+    enum qh_err err = checksums_read(folder, public_key, &list, &error);
+
+    for (unsigned i = 0; err == QH_OK && i < packages->count; i++) {
+        struct deploy_package *package = &packages->files[i];
+
+        err = checksums_check(buffer_bytes(list), package->file, &package->fd, &package->size,
+                              &error);
     }
     return err;
 }

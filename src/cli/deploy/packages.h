@@ -1,5 +1,6 @@
 /* Opens the packages of one build in a folder, as scripts/package makes them, and chooses those
- * that fit a host. Only the names of the files count, so this machine needs no package manager.
+ * that fit a host. The choice goes by the names of the files, so this machine needs no package
+ * manager.
  * Thread: one. */
 #ifndef QH_CLI_DEPLOY_PACKAGES_H
 #define QH_CLI_DEPLOY_PACKAGES_H
@@ -7,6 +8,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 
+#include "base/bytes.h"
 #include "base/err.h"
 
 #define DEPLOY_PACKAGES_MAX 32u /* in a folder */
@@ -58,6 +60,13 @@ struct deploy_choice {
 QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_packages *ret_packages,
                                char ret_error[DEPLOY_PACKAGES_ERROR_ROOM]);
 void deploy_packages_close(struct deploy_packages *packages);
+
+/* Check all opened packages against the checksums for their @folder, which @public_key must have
+ * signed. Hosts then get the very bytes that were checked.
+ * Errors: those of release/checksums.h, with what to do in @ret_error. */
+QH_RESULT deploy_packages_verify(struct deploy_packages *packages, const char *folder,
+                                 struct bytes public_key,
+                                 char ret_error[DEPLOY_PACKAGES_ERROR_ROOM]);
 
 /* Read the name of a file. Returns false unless it is one of the packages for hosts. */
 bool deploy_packages_parse(const char *file, struct deploy_package *ret_package);

@@ -8,6 +8,7 @@
 #include "base/os/file.h"
 #include "base/resolver.h"
 #include "cli/deploy/rules.h"
+#include "cli/login/signer.h"
 #include "config/client_config.h"
 
 #define WHAT_ROOM DEPLOY_NOTE_ROOM
@@ -228,6 +229,23 @@ int deploy_refuse_name(const struct deploy *deploy, const char *name, const char
     return output_misuse(&deploy->cli->output, "%s %s %s", deploy->goal.file, lacks, name);
 }
 
+static int verify_packages(struct deploy *deploy, const char *folder)
+{
+    const struct cli_signer_place place = {.key = deploy->config->release_key,
+                                           .key_option = "user-key",
+                                           .module_option = "user-module",
+                                           .pin_option = "password-file"};
+    SCOPED(buffer_free) struct buffer public_key = {NULL, 0};
+    char error[DEPLOY_PACKAGES_ERROR_ROOM];
+    int status = cli_signer_read_public(deploy->cli, &place, &public_key);
+
+    if (status == EXIT_DONE && deploy_packages_verify(&deploy->packages, folder,
+                                                      buffer_bytes(public_key), error) != QH_OK) {
+        return deploy_fail(deploy, EXIT_FAILED, error, "the packages are refused");
+    }
+    return status;
+}
+
 int deploy_open_packages(struct deploy *deploy)
 {
     const char *given =
@@ -242,9 +260,12 @@ int deploy_open_packages(struct deploy *deploy)
                                               &deploy->packages, error)
                        : QH_OK;
 
+    if (err != QH_OK) {
+        return output_fail(&deploy->cli->output, err, error, "opening the packages");
+    }
     deploy->goal.has_chaos = deploy_packages_has(&deploy->packages, "quadhsm-chaos");
-    return err == QH_OK ? EXIT_DONE
-                        : output_fail(&deploy->cli->output, err, error, "opening the packages");
+    return folder != NULL && deploy->config->release_key != NULL ? verify_packages(deploy, folder)
+                                                                 : EXIT_DONE;
 }
 
 bool deploy_has_user(const struct deploy *deploy)

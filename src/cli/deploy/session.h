@@ -108,7 +108,8 @@ void deploy_split_names(const char *text, json_t *names);
 const char *deploy_unknown_name(const struct deploy *deploy, bool regions, bool gateways);
 int deploy_refuse_name(const struct deploy *deploy, const char *name, const char *lacks);
 
-/* Open the packages of --back, of --packages or of the file, if a folder is named. */
+/* Open the packages of --back, of --packages or of the file, if a folder is named. With
+ * release_key, they must be signed. */
 int deploy_open_packages(struct deploy *deploy);
 int deploy_need_client(const struct deploy *deploy);
 bool deploy_is_interactive(const struct deploy *deploy);

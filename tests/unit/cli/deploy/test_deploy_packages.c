@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "cli/deploy/packages.h"
+#include "cli/deploy/release/checksums.h"
 #include "tests/lib/test.h"
 
 static char dir[128];
@@ -182,6 +183,29 @@ START_TEST(host_gets_the_files_that_fit_or_a_reason)
 }
 END_TEST
 
+START_TEST(write_after_the_check_does_not_reach_the_hosts)
+{
+    char list[400], content[100] = "";
+    struct text refusal = text_begin(error, sizeof error, "");
+    struct deploy_package *package = &packages.files[0];
+    struct sums_hash hash;
+    char path[400];
+
+    add(TARBALL);
+    ck_assert_int_eq(deploy_packages_open(dir, false, &packages, error), QH_OK);
+    ck_assert(sums_hash_file(package->fd, &hash));
+    (void)snprintf(list, sizeof list, "%s *server/" TARBALL, hash.hex);
+    ck_assert(!checksums_have(text_bytes(list), &hash, &TARBALL[1]));
+    ck_assert_int_eq(
+        checksums_check(text_bytes(list), package->file, &package->fd, &package->size, &refusal),
+        QH_OK);
+    (void)snprintf(path, sizeof path, "%s/" TARBALL, dir);
+    ck_assert_int_eq(truncate(path, 3), 0);
+    ck_assert_int_eq(pread(package->fd, content, sizeof content, 0), (ssize_t)package->size);
+    ck_assert_str_eq(content, TARBALL);
+}
+END_TEST
+
 TEST_MAIN()
 {
     Suite *suite = suite_create("deploy_packages");
@@ -194,6 +218,7 @@ TEST_MAIN()
     tcase_add_test(tcase, missing_package_and_missing_folder_are_named);
     tcase_add_test(tcase, number_of_files_is_limited);
     tcase_add_test(tcase, other_files_are_no_packages);
+    tcase_add_test(tcase, write_after_the_check_does_not_reach_the_hosts);
     tcase_add_loop_test(tcase, host_gets_the_files_that_fit_or_a_reason, 0,
                         sizeof(choices) / sizeof(choices[0]));
     suite_add_tcase(suite, tcase);
