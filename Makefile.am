@@ -94,6 +94,7 @@ include tests/package/Makefile.inc
 include tests/guides/Makefile.inc
 include tests/servers/Makefile.inc
 include tests/ports/Makefile.inc
+include tests/release/Makefile.inc
 include tests/site/Makefile.inc
 endif
 include tests/checks/Makefile.inc

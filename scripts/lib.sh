@@ -62,6 +62,7 @@ source_packages=(debian-archive-keyring dpkg-dev patch perl xz-utils) # scripts/
 portable_packages=(rpm "${source_packages[@]}") # scripts/package --portable and --server
 arm64_packages=(gcc-aarch64-linux-gnu libc6-dev-arm64-cross debian-archive-keyring)
 windows_packages=(gcc-mingw-w64-x86-64-win32 zip "${source_packages[@]}") # scripts/package --windows
+release_packages=(mmdebstrap dpkg-dev debian-archive-keyring openssl abigail-tools) # scripts/release and its tests
 # Without the preloader, a randomly placed heap can cover an address that Wine needs, and Wine then exits silently with 1.
 wine_packages=(wine64 wine64-preloader unzip opensc)
 emulator_packages=(qemu-user)

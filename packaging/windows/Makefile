@@ -64,7 +64,7 @@ vpath %.c $(top)
 		-ffile-prefix-map=$(top)/= $(CFLAGS) -MD -MP -c -o $@ $<
 
 proto/%.o: proto/%.c | $(GENERATED)
-	$(CC) -std=gnu11 -Iproto $(INCLUDES) $(CFLAGS) -c -o $@ $<
+	$(CC) -std=gnu11 -Iproto $(INCLUDES) -ffile-prefix-map=$(top)/= $(CFLAGS) -c -o $@ $<
 
 -include $(shell find . -name '*.d')
 

@@ -3,7 +3,8 @@
 #   conda_environment sysroot linux-64 sysroot_linux-64=2.28
 #   ls "$conda/sysroot"
 #
-# Downloads and environments stay in build/ports/, so only the first call needs the network.
+# Downloads and environments stay in build/ports/, so only the first call needs the network. With QH_CONDA_FOLDER, an
+# environment is made of the files in the folder of its name there, and nothing is downloaded.
 # shellcheck shell=bash
 # shellcheck source=scripts/lib.sh
 . "$(dirname "${BASH_SOURCE[0]}")/../lib.sh"
@@ -15,7 +16,9 @@ conda=$ports/conda
 # skipped. Exit with 1 on any other failure.
 conda_environment() { # NAME PLATFORM PACKAGE...
     local folder=$conda/$1
+    local -a wanted=("${@:3}")
 
+    [ -z "${QH_CONDA_FOLDER-}" ] || wanted=(--offline "$QH_CONDA_FOLDER/$1"/*)
     mkdir -p "$conda" || exit 1
     (
         flock 9
@@ -27,7 +30,7 @@ conda_environment() { # NAME PLATFORM PACKAGE...
         rm -rf "$folder"
         # With CONDA_PKGS_DIRS, micromamba uses no cache in the home folder.
         if ! CONDA_PKGS_DIRS=$ports/mamba/pkgs micromamba create --yes --quiet --root-prefix "$ports/mamba" \
-            --prefix "$folder" --platform "$2" --override-channels --channel conda-forge "${@:3}" \
+            --prefix "$folder" --platform "$2" --override-channels --channel conda-forge "${wanted[@]}" \
             >"$folder.log" 2>&1 </dev/null; then
             tail -n 20 "$folder.log" >&2
             die "micromamba could not install ${*:3}: see $folder.log, and run this again"

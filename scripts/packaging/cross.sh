@@ -82,13 +82,27 @@ cross_make() { # CFLAGS ARGUMENT...
 
 # ---- the portable packages
 
-# Set $sysroot to the oldest glibc as Red Hat's compiler built it, $portable_cc to a compiler for it, and $emulator to the
-# words that run its programs here.
+# Set $sysroot to the oldest glibc as Red Hat's compiler built it.
+sysroot_make() { # PROCESSOR GLIBC
+    conda_environment "sysroot-$2-$1" linux-64 "${sysroot_package[$1]}=$2"
+    sysroot=$conda/sysroot-$2-$1/$1-conda-linux-gnu/sysroot
+}
+
+sysroots_make() {
+    local processor glibc
+
+    for processor in "${!sysroot_package[@]}"; do
+        for glibc in "${glibc_version[@]}"; do
+            sysroot_make "$processor" "$glibc"
+        done
+    done
+}
+
+# Set $sysroot, $portable_cc to a compiler for it, and $emulator to the words that run its programs here.
 portable_tools() { # PROCESSOR GLIBC
     local gcc=$1-linux-gnu-gcc
 
-    conda_environment "sysroot-$2-$1" linux-64 "${sysroot_package[$1]}=$2"
-    sysroot=$conda/sysroot-$2-$1/$1-conda-linux-gnu/sysroot
+    sysroot_make "$@"
     # Debian's cross compilers look into the folders of their own glibc in spite of --sysroot.
     portable_cc="$gcc --sysroot=$sysroot -B$sysroot/usr/lib64 -L$sysroot/usr/lib64 -L$sysroot/lib64"
     portable_cc+=" -nostdinc -isystem $("$gcc" -print-file-name=include) -idirafter $sysroot/usr/include"

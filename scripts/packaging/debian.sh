@@ -27,7 +27,7 @@ rm -rf "$tree" "$log" "$output"/*.{deb,changes,buildinfo}
 mkdir -p "$output" || exit 1
 say "building the packages, version $version ..."
 copy_sources "$tree" || die "cannot copy the tree to $tree"
-logged "$log" building env -C "$tree" DEB_BUILD_OPTIONS="parallel=$(nproc)" dpkg-buildpackage -b -us -uc
+logged "$log" building env -C "$tree" DEB_BUILD_OPTIONS="parallel=${QH_JOBS:-$(nproc)}" dpkg-buildpackage -b -us -uc
 rm -rf "$tree"
 if [ $# -gt 0 ]; then
     lintian --allow-root --fail-on error "$output"/*.changes || die "lintian found errors"

@@ -33,6 +33,19 @@ logged() { # LOG WHAT COMMAND...
     die "$2 failed: see $1"
 }
 
+# Pack the debug symbols of FILEs that are not yet stripped, if QH_PACKAGE_DEBUG asks for them.
+symbols_keep() { # PACKAGE OBJCOPY FILE...
+    local file folder=$output/debug/$1-debug
+
+    [ -n "${QH_PACKAGE_DEBUG-}" ] || return 0
+    rm -rf "$folder" && mkdir -p "$folder" || return
+    for file in "${@:3}"; do
+        SOURCE_DATE_EPOCH=$epoch "$2" --only-keep-debug "$file" "$folder/${file##*/}.debug" || return
+    done
+    tar -czf "$folder.tar.gz" -C "${folder%/*}" --sort=name --mtime="@$epoch" --owner=root:0 --group=root:0 "${folder##*/}" &&
+        rm -r "$folder"
+}
+
 # For builds that use the tree itself as their source folder.
 need_configure() {
     mkdir -p "$ports" || exit 1

@@ -13,7 +13,7 @@ umask 022
 kind=$1
 shift
 name=quadhsm-$kind
-flags=${QH_PACKAGE_CFLAGS:--O2}
+flags=${QH_PACKAGE_CFLAGS:--O2}${QH_PACKAGE_DEBUG:+ -g}
 contained=("${bundled_packages[@]}")
 if [ "$kind" = server ]; then
     contained+=("${shared_packages[@]}")
@@ -50,10 +50,14 @@ client_stage() {
 
 # Install into $stage what the RPM has.
 stage_files() {
+    local -a programs
+
     rm -f "$stage"/usr/lib64/{,pkcs11/}*.la &&
         stage_documents &&
         "${kind}_stage" &&
-        "$processor-linux-gnu-strip" --strip-unneeded "$stage"/usr/*bin/* "$stage"/usr/lib64/{libquadhsm.so.*.*,pkcs11/*.so} &&
+        programs=("$stage"/usr/*bin/* "$stage"/usr/lib64/{libquadhsm.so.*.*,pkcs11/*.so}) &&
+        symbols_keep "$name-$version-linux-$processor" "$processor-linux-gnu-objcopy" "${programs[@]}" &&
+        "$processor-linux-gnu-strip" --strip-unneeded "${programs[@]}" &&
         find "$stage" -exec touch -h -d "@$epoch" {} +
 }
 

@@ -8,6 +8,8 @@
 # shellcheck source=scripts/testing/cache.sh
 . "$top/scripts/testing/cache.sh"
 
+windows_sources=(jansson libsodium libyaml openssl protobuf-c) # The portable packages need only OpenSSL.
+
 # Print the .dsc file of a source package. It is fetched again after a day, so that a package does not miss a fix.
 source_find() { # SOURCE
     local folder=$ports/sources/$1

@@ -58,7 +58,7 @@ collect() { # FOLDER...
 # shellcheck disable=SC2016 # dpkg-query expands it
 runtime=$(dpkg-query -W -f '${Version}' mingw-w64-common) || exit 1
 folders=()
-for source in jansson libsodium libyaml openssl protobuf-c; do
+for source in "${windows_sources[@]}"; do
     recipe=$runtime
     [ "$source" = openssl ] || recipe+=" ${flags[*]} $(declare -f compile)"
     library_build "$source" x86_64-w64-mingw32 x86_64-w64-mingw32-gcc-win32 "$recipe"

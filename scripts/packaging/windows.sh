@@ -3,6 +3,7 @@
 set -u
 # shellcheck source=scripts/packaging/lib.sh
 . "$(dirname "$0")/lib.sh"
+umask 022
 objects=$ports/windows/objects
 libraries=$ports/windows/libraries
 
@@ -18,6 +19,7 @@ copy_files() { # FOLDER
         { say "quadhsm $version" && cat "$libraries/versions"; } | sed 's/$/\r/' >"$1/VERSIONS.txt" &&
         { sbom_from_debian debian 13 <"$libraries/versions" && sbom_installed mingw-w64-common; } |
         sbom_write application quadhsm-client "$version" "$epoch" >"$1/quadhsm-client.cdx.json" &&
+        symbols_keep "$name" x86_64-w64-mingw32-objcopy "$1"/*.{dll,exe} &&
         SOURCE_DATE_EPOCH=$epoch x86_64-w64-mingw32-strip "$1"/*.{dll,exe}
 }
 
@@ -25,7 +27,7 @@ copy_files() { # FOLDER
 packages_install "${client_packages[@]}" "${windows_packages[@]}"
 find_version
 say "building the client for Windows, version $version ..."
-scripts/packaging/windows-build.sh all || exit
+scripts/packaging/windows-build.sh all ${QH_PACKAGE_DEBUG:+'CFLAGS=-O2 -g'} || exit
 
 name=quadhsm-client-$version-windows-x86_64
 stage=$ports/windows/stage

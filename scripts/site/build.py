@@ -30,7 +30,7 @@ REFERENCE = ["doc/troubleshooting.md", "doc/glossary.md", "doc/requirements.md",
              "doc/dialects.md", "doc/roles.md", "doc/performance.md", "doc/threat-model.md", "SECURITY.md"]
 INTERNALS = ["doc/architecture.md", "doc/raft-guard.md", "doc/history.md"]
 DEVELOPMENT = ["CONTRIBUTING.md", "HACKING.md", "doc/internals/source.md", "doc/internals/recipes.md", "doc/testing.md",
-               "doc/conformance.md"]
+               "doc/releasing.md", "doc/conformance.md"]
 # The guides name these files without linking to each.
 EXAMPLES = ["conf", "conf/deploy", "doc/examples"]
 

@@ -49,6 +49,14 @@ with_packages() { # TEST
     launch_job gcc "$1" QH_PACKAGES="$build/package"
 }
 
+with_release() { # TEST
+    launch_job release-debian "$1"
+}
+
+with_portable_release() { # TEST
+    row_job test "portable/${1#tests/}" "$1" env -C "$build/release-portable" "$top/tests/lib/launch.sh" "$1"
+}
+
 as_limited_user() { # TEST
     launch_job gcc "$1" QH_PACKAGES="$build/package" QH_LIMITED=yes
 }

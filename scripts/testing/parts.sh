@@ -26,7 +26,7 @@ lane compute tests "$(nproc)" background   # simulators, searches and fuzzers
 lane alone alone 1 count                   # tests that judge times, or that compile for themselves
 
 # A need stands for the list NEED_packages of lib.sh, if there is one. scripts/testing/prepare also makes these, in this order:
-needs_prepared=(build debian13 clang debian tsan kernels distcheck released go)
+needs_prepared=(build debian13 clang debian tsan kernels distcheck released release go)
 
 part_names=() part_sizes=() part_lanes=() part_functions=() part_needs=() part_texts=() part_patterns=()
 
@@ -228,6 +228,15 @@ row server long alone with_packages cluster,portable,host,system,debian '' tests
     tests/package/run-deploy-mixed.sh
 row windows long alone in_gcc cluster,windows,wine \
     'the client for Windows under Wine: conformance, failover, the command, Java, the provider' 'tests/ports/run-windows-*'
+
+row signatures all wait in_gcc cluster \
+    'a release is signed, and quadhsm deploy refuses other packages' tests/release/run-signatures.sh
+row release release wait with_release cluster,host,system,portable,arm64,emulator,windows,wine,clouds,kmip,grpc,released,release \
+    'the files that scripts/release has built: installation, conformance, upgrades and the drill; needs root' \
+    'tests/release/!(run-signatures.sh)' tests/interop/run-conform.sh tests/integration/run-{hold-pair,releases,upgrade}.sh \
+    tests/gateway/run-upgrade{,-12}.sh tests/containers/run-image.sh
+row release release alone with_release cluster '' tests/drill/run-drill.sh tests/ports/run-windows-package.sh
+row release release alone with_portable_release cluster '' tests/drill/run-drill.sh
 
 # The pieces of --long. The rounds, the years and the outages are in several, each with a seed of its own.
 piece_parts=(

@@ -1,6 +1,7 @@
 #!/bin/bash
 # The check that no test is forgotten: each test in the tree is in a Makefile, and each test of the Makefile
-# belongs to a part that `scripts/test --all` runs. Only the tests of $long_only may be left to `--long`.
+# belongs to a part that `scripts/test --all` runs. Only the tests of $long_only may be left to `--long`, and those
+# of the files of a release to scripts/release.
 #
 # Reads top_srcdir and top_builddir. Prints each breach, then "N passed, N failed".
 set -u
@@ -20,6 +21,7 @@ in_no_part() {
         for row in "${!part_names[@]}"; do
             part_matches "$row" "$test" || continue
             part_in_size "$row" all && continue 2
+            [[ $test == tests/release/* ]] && part_in_size "$row" release && continue 2
             [[ $test =~ $long_only ]] && part_in_size "$row" long && continue 2
         done
         echo "$test belongs to no part of scripts/test --all: add it to a row of scripts/testing/parts.sh"

@@ -2,7 +2,7 @@
 # mount, network and process namespaces of its own. They have no route out, and all containers end with them.
 # A scenario that needs Debian's mirror sets $online first, and keeps this machine's network.
 #
-#   image_make       builds $image from the build directory, or from the Debian packages in $QH_PACKAGES
+#   image_make       builds $image from the build directory, or from the Debian packages in $QH_PACKAGES, or takes that of $QH_RELEASE
 #   machine_cover    hides what an engine would change on this machine
 # shellcheck shell=bash disable=SC2034
 if [ -z "${QH_OWN_NETWORK:-}" ]; then
@@ -36,6 +36,10 @@ cd "$work" || exit 1
 
 # make install links in the build directory, so scenarios take turns. The options of an outer make must not reach it.
 image_make() {
+    if [ -n "${QH_RELEASE-}" ]; then
+        install -D "$QH_RELEASE"/quadhsm-image-*.tar "$image"
+        return
+    fi
     [ -n "${QH_PACKAGES:-}" ] ||
         flock "$top_builddir" env -u MAKEFLAGS -u MAKELEVEL make -s -C "$top_builddir" install DESTDIR="$work/installed" \
             prefix=/usr libdir="/usr/lib/$(gcc -print-multiarch)" || return

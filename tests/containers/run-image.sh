@@ -27,7 +27,7 @@ END
 }
 
 sbom_is_whole() {
-    python3 -I - "$(root/usr/bin/quadhsm --version)" <<'END'
+    python3 -I - "$(inside 7600:7600 --version)" <<'END'
 import json, sys
 
 sbom = json.load(open("root/usr/share/quadhsm/sbom/quadhsm-image.cdx.json"))

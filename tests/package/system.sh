@@ -1,11 +1,12 @@
-# Fresh systems for the scenarios of this folder, of the same Debian release as this machine, which builds the packages.
+# Fresh systems for the scenarios of this folder, of the same Debian release as this machine, which builds the packages, or of
+# the one that QH_DEBIAN_SUITE names.
 # One base system is made with debootstrap and kept in the cache, and each scenario sees it through an overlay, so that
 # nothing changes it. Sourced by bash after scenario.sh, not run.
 # shellcheck shell=bash disable=SC2034,SC2154
 # shellcheck source=scripts/testing/cache.sh
 . "$top_srcdir/scripts/testing/cache.sh"
 # shellcheck disable=SC1091 # each system has its own
-suite=$(. /etc/os-release && echo "${VERSION_CODENAME-}")
+suite=${QH_DEBIAN_SUITE:-$(. /etc/os-release && echo "${VERSION_CODENAME-}")}
 
 # Sets $system_base to the folder of the base.
 system_base_find() {

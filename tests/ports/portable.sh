@@ -19,7 +19,7 @@ make_packages() { # client|server PROCESSOR CFLAGS
 
     refuse_sanitizers
     [ "$(uname -m)" = x86_64 ] || skip "the portable packages are built on x86_64"
-    flags=$3
+    processor=$2 flags=$3
     QH_PACKAGE_OUTPUT=$work/packages QH_PACKAGE_CFLAGS=$flags "${foreign[@]}" "$top_srcdir/scripts/package" "${option[$1]}" "$2" \
         >"$work/check.out" 2>&1
     status=$?
@@ -129,7 +129,7 @@ deb_states_format() { # FILE
 }
 
 check_server_files() {
-    check "the .deb states the newest format that it reads" deb_states_format "${rpm%/*}"/*.deb
+    check "the .deb states the newest format that it reads" deb_states_format "${rpm%/*}"/*_"${debian_architecture[$processor]}".deb
     check "so does the RPM" prints "^quadhsm-format = $(format_current)\$" rpm_query --provides
     check "and the tarball" cmp "$client/FORMAT" <(format_current)
     check "which does not install that file" not grep FORMAT "$client/lib/quadhsm/files"

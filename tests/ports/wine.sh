@@ -22,7 +22,11 @@ windows_build() { # TARGET...
 }
 
 windows_package() {
-    QH_PACKAGE_OUTPUT=$windows/package "$windows/../../../scripts/package" --windows
+    if [ -n "${QH_RELEASE-}" ]; then
+        rm -rf "$windows/package" && install -D -t "$windows/package" "$QH_RELEASE"/client/*.zip
+    else
+        QH_PACKAGE_OUTPUT=$windows/package "$windows/../../../scripts/package" --windows
+    fi
 }
 
 if [ -z "${QH_OWN_NETWORK:-}" ]; then
