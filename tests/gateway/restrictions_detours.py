@@ -3,7 +3,7 @@
     restrictions_detours.py BUILD DEPTH
 
 The test knows each key's value, so it judges what a descendant computes, and not what its attributes say. The promises are those
-of decision 0007, of rotation.md, and of the threat model's "Copies of keys".
+of rules.md, of rotation.md, and of the threat model's "Copies of keys".
 """
 import os
 import re
