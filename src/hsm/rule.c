@@ -39,7 +39,7 @@ static const struct rule_choice so_reset_choices[] = {
 const struct rule rule_table[RULE_COUNT] = {
     {.option = "fips", .json = "fips", FIELD(fips),
      .kind = RULE_SWITCH, .larger_is_stricter = true,
-     .argument = "on|off", .help = "allow only what FIPS 140-3 approves"},
+     .argument = "on|off", .help = "allow only the mechanisms that FIPS 140-3 approves"},
 
     {.option = "mechanisms", .json = "mechanisms",
      .field = "mechanisms", .offset = offsetof(struct rules, mechanism_count),
