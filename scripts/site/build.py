@@ -27,7 +27,8 @@ EVALUATE = ["README.md", "doc/try.md", "doc/concepts.md", "doc/guarantees.md", "
 FIRST_GUIDES = ["doc/guides/README.md", "doc/guides/tutorial.md"]
 REFERENCE = ["doc/troubleshooting.md", "doc/glossary.md", "doc/requirements.md", "doc/platforms.md", "NEWS.md", "doc/releases.md",
              "doc/upgrading.md", "doc/limits.md", "doc/findings.md", "doc/alerts.md", "doc/metrics.md", "doc/mechanisms.md",
-             "doc/dialects.md", "doc/roles.md", "doc/performance.md", "doc/threat-model.md", "SECURITY.md"]
+             "doc/dialects.md", "doc/roles.md", "doc/consistency.md", "doc/performance.md", "doc/threat-model.md",
+             "SECURITY.md"]
 INTERNALS = ["doc/architecture.md", "doc/raft-guard.md", "doc/history.md"]
 DEVELOPMENT = ["CONTRIBUTING.md", "HACKING.md", "doc/internals/source.md", "doc/internals/recipes.md", "doc/testing.md",
                "doc/releasing.md", "doc/conformance.md"]

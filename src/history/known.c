@@ -66,7 +66,7 @@ static QH_RESULT add_fallback(struct known *known, struct known_fallback fallbac
 
 /* A handle takes older data after one of its calls has waited in vain for the revision that the
  * handle has seen. Its later calls do not wait again until a node has caught up. See
- * patience_end_ms() in client/policy/failover_freshness.c, and doc/guarantees.md. */
+ * patience_end_ms() in client/policy/failover_freshness.c, and doc/consistency.md. */
 static QH_RESULT find_fallbacks(struct known *known)
 {
     for (uint32_t i = 0; i < known->trace->call_count; i++) {
