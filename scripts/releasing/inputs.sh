@@ -91,7 +91,7 @@ fetch_sources() { # FOLDER SCRATCH
 }
 
 inputs_list() ( # FOLDER
-    cd "$1" && find . -mindepth 2 -type f -printf '%P\n' | sort | xargs -r -d '\n' sha256sum
+    cd "$1" && find . -mindepth 2 -type f -printf '%P\n' | LC_ALL=C sort | xargs -r -d '\n' sha256sum
 )
 
 inputs_fetch() ( # FOLDER SCRATCH
@@ -105,8 +105,17 @@ inputs_fetch() ( # FOLDER SCRATCH
     rm -rf "$2" && inputs_list "$1" >"$1/INPUTS"
 )
 
-inputs_check() { # FOLDER
+inputs_listed() { # FOLDER
+    grep -v '^#' "$1/INPUTS"
+}
+
+# The INPUTS of a finished release begins with a comment that names its commit.
+inputs_check() { # FOLDER COMMIT
+    local named
+
     [ -s "$1/INPUTS" ] || die "$1 has no file INPUTS: name the folder build/release/VERSION.inputs of an earlier run"
-    diff <(grep -v '^#' "$1/INPUTS") <(inputs_list "$1") >&2 ||
-        die "the files in $1 (>) differ from the list INPUTS there (<): restore them, or remove the folder to download new ones"
+    named=$(sed -n '1s/^# .* commit \([0-9a-f]*\)\.$/\1/p' "$1/INPUTS")
+    [ "${named:-$2}" = "$2" ] || die "$1 has the inputs of commit $named: check out that commit, and run this again"
+    ! find "$1/" ! -type f ! -type d | grep . >&2 || die "the inputs must be plain files, and these are not: copy the folder with cp -rL"
+    diff <(inputs_listed "$1") <(inputs_list "$1") >&2 || die "the files in $1 (>) differ from the list INPUTS there (<): restore them"
 }

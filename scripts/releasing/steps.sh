@@ -32,7 +32,7 @@ step() { # NAME COMMAND...
 
     [ ! -e "$log.done" ] || return 0
     printf '%s ... ' "$1"
-    if ! ("${@:2}") >"$log" 2>&1 </dev/null {release_lock}>&-; then
+    if ! ("${@:2}") >"$log" 2>&1 </dev/null; then
         say failed
         tail -n 40 "$log" >&2
         die "the step \"$1\" failed: see $log. Run this command again to repeat it."
@@ -45,7 +45,7 @@ step() { # NAME COMMAND...
 work_open() {
     local subject
 
-    subject="$commit $(grep -v '^#' "$inputs/INPUTS" | sha256sum)"
+    subject="$commit $(inputs_listed "$inputs" | sha256sum)"
     [ "$(cat "$work/subject" 2>/dev/null)" = "$subject" ] || rm -rf --one-file-system "$work"
     mkdir -p "$work/log" && say "$subject" >"$work/subject" || exit 1
 }
@@ -80,6 +80,7 @@ builds_compare() {
     packages_install diffoscope-minimal
     diffoscope --exclude-directory-metadata=yes --max-text-report-size 100000 "$work"/{first,second}/files
     say "$differences"
+    say "Mend the cause in a new commit. To build this commit twice again, remove $work."
     return 1
 }
 
@@ -87,8 +88,8 @@ files_list() {
     local files=$work/first/files
 
     rm -rf "$files/sources" && cp -r "$inputs/sources" "$files" &&
-        { say "# The inputs of quadhsm $version, which is commit $commit." && grep -v '^#' "$inputs/INPUTS"; } >"$files/INPUTS" &&
-        (cd "$files" && find . -type f ! -name SHA256SUMS -printf '%P\n' | sort | xargs -d '\n' sha256sum >SHA256SUMS) &&
+        { say "# The inputs of quadhsm $version, which is commit $commit." && inputs_listed "$inputs"; } >"$files/INPUTS" &&
+        (cd "$files" && find . -type f ! -name SHA256SUMS -printf '%P\n' | LC_ALL=C sort | xargs -d '\n' sha256sum >SHA256SUMS) &&
         chmod -R u=rwX,go=rX "$files"
 }
 
@@ -107,6 +108,7 @@ files_test() {
 machine_check() {
     [ "$EUID" -eq 0 ] || die "the systems that build and test a release need root: run this as root"
     [[ $system == debian\ 1[23] && $(uname -m) == x86_64 ]] || die "a release is built and tested on Debian 12 or 13 for x86_64: run this there"
+    [[ $top$work$inputs != *[[:space:]]* ]] || die "Autotools and APT cannot work in a path with blanks: move the clone and the inputs"
     command -v micromamba >/dev/null || die "the portable packages need glibc from conda-forge: put micromamba into your PATH"
     tree_git cat-file -e "$previous^{commit}" 2>/dev/null || die "the tests need the earlier releases: run git fetch --unshallow"
     unshare --mount --net --uts --pid --fork true || die "this machine allows no namespaces: run this outside of a container"
@@ -118,17 +120,21 @@ inputs_open() { # FOLDER
         rm -rf --one-file-system "$work" && mkdir -p "$work/log" || exit 1
         step 'downloading the inputs' inputs_fetch "$1.inputs" "$work/downloads"
     fi
-    inputs=${inputs:-$1.inputs}
-    inputs_check "$inputs"
+    if [ -z "$inputs" ]; then
+        inputs=$1.inputs
+        inputs_check "$inputs" "$commit"
+    fi
 }
 
 release_make() { # FOLDER
     local work=$1.work build release release_lock
 
+    [ -z "$inputs" ] || inputs_check "$inputs" "$commit"
     if [ -e "$1" ]; then
-        [[ -z $inputs && $(head -n 1 "$1/INPUTS" 2>/dev/null) == *" $commit." ]] ||
-            die "$1 exists, and may be of another commit or other inputs: move it aside"
-        return 0
+        [[ $(head -n 1 "$1/INPUTS") == *" $commit." && $(inputs_listed "$1") == "$(inputs_listed "${inputs:-$1}")" ]] ||
+            die "$1 exists, and is of another commit or other inputs: move it aside"
+        checksums_check "$1"
+        return
     fi
     machine_check
     umask 022

@@ -26,7 +26,7 @@ release_write() {
     (cd 1.0.0 && sha256sum debian-*/* >SHA256SUMS)
 }
 
-release_renew() { release_write && release --sign 1.0.0 --key owner.key && mv 1.0.0.pem release.pem; }
+release_renew() { release_write && rm -f 1.0.0.pem && release --sign 1.0.0 --key owner.key && mv 1.0.0.pem release.pem; }
 
 # Nothing listens at the host's address, so a plan that accepts the packages goes on to fail there.
 plan() { "$quadhsm" deploy plan pair.yaml "$@"; }
@@ -54,6 +54,11 @@ check_refused "and a folder that is no release" 1 'has no SHA256SUMS' release --
 check_refused "--sign needs a key" 2 'needs --key' release --sign 1.0.0
 run byte_invert "$node" 3
 check_refused "damaged files are not signed" 1 'differ from their checksums' release --sign 1.0.0 --key owner.key
+run release_write
+run cp owner.key 1.0.0.pem
+check_refused "the public key replaces no other file" 1 'move that file aside' release --sign 1.0.0 --key 1.0.0.pem
+check "so the private key stays" cmp owner.key 1.0.0.pem
+run rm 1.0.0.pem
 check "no refusal leaves a signature" test "$(echo 1.0.0/SHA*)" = 1.0.0/SHA256SUMS
 
 node_config alpha east hsm
@@ -92,6 +97,7 @@ run byte_invert "$node" 3
 (cd 1.0.0 && sha256sum debian-*/* >SHA256SUMS)
 check_refusal "checksums that were made again" 'SHA256SUMS was changed'
 run release --sign 1.0.0 --key other.key
+run rm 1.0.0.pem
 check_refusal "the signature of another key" 'not signed by the P-256 key'
 : >1.0.0/SHA256SUMS.sig
 check_refusal "an empty signature" 'not signed by'
@@ -131,7 +137,9 @@ released=$(git -C tree rev-parse HEAD)
 echo "| 9.0.0 | 2030-01-01 | ${released:0:8} | 17 | 9.0.0 |" >>tree/doc/releases.md
 run commit table
 run mv 1.0.0 finished
-echo "# The inputs of quadhsm 9.0.0, which is commit $released." >finished/INPUTS
+run install -D pair.yaml inputs/debian-12/gcc.deb
+{ echo "# The inputs of quadhsm 9.0.0, which is commit $released." && env -C inputs sha256sum debian-12/gcc.deb; } >finished/INPUTS
+run cp finished/INPUTS inputs
 run rm finished/SHA256SUMS.sig
 run mkdir -p tree/build/release
 run mv finished tree/build/release/9.0.0
@@ -140,6 +148,19 @@ run cp printed said
 for missing in 'signing key' licence 'security reports' 'home page' "git tag v9.0.0 ${released:0:8}"; do
     check "it names what only the owner can supply: $missing" grep "^  \* .*$missing" said
 done
-check "with a key, that release is signed" prints_no 'signing key' tree/scripts/release --key owner.key
-check "as OpenSSL confirms" openssl dgst -sha256 -prverify owner.key -signature tree/build/release/9.0.0/SHA256SUMS{.sig,}
+run git -C tree tag v9.0.0 "$released"
+check "with a key and a tag, neither is missing" prints_no 'signing key|git tag' tree/scripts/release --key owner.key --inputs inputs
+check "and OpenSSL verifies the signature" openssl dgst -sha256 -prverify owner.key -signature tree/build/release/9.0.0/SHA256SUMS{.sig,}
+run ln -s gcc.deb inputs/debian-12/other.deb
+check_refused "a link among the inputs is refused" 1 'must be plain files' tree/scripts/release --inputs inputs
+run cp --remove-destination pair.yaml inputs/debian-12/other.deb
+check_refused "and so is a file that INPUTS lacks" 1 'differ from the list INPUTS' tree/scripts/release --inputs inputs
+check_refused "and the inputs of another commit" 1 "inputs of commit $released" tree/scripts/release --snapshot --inputs inputs
+run rm -r tree/build/release/9.0.0/debian-12
+check_refused "a damaged release does not count as finished" 1 'differ from their checksums' tree/scripts/release
+run sed -i '/^| 9.0.0/d' tree/doc/releases.md
+run commit corrected
+echo "| 9.0.0 | 2030-01-01 | $(git -C tree rev-parse --short HEAD) | 17 | 9.0.0 |" >>tree/doc/releases.md
+run commit table
+check_refused "nor does that of a commit which the table no longer names" 1 'is of another commit' tree/scripts/release
 finish

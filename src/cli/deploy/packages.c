@@ -209,7 +209,8 @@ QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_pac
     (void)closedir(directory);
     if (err == QH_OK && !has_node(ret_packages)) {
         err = fail(ret_error, QH_ECONFIG, folder,
-                   "lacks the package quadhsm or quadhsm-node, and has no " SERVER "; make the "
+                   "lacks the package quadhsm or quadhsm-node, and has no " SERVER
+                   "; name the folder debian-12, debian-13 or server of a release, or make the "
                    "first two with `scripts/package`, or the last with `scripts/package --server`, "
                    "which writes into build/package/server");
     }

@@ -29,7 +29,8 @@ static QH_RESULT read_file(const char *folder, const char *name, struct buffer *
     if (err == QH_ENOTFOUND) {
         text_add(error,
                  "the file has release_key, but %s is missing from the folder of the packages or "
-                 "the one above it; copy it there from the signed release",
+                 "the one above it; copy it there from the signed release, or remove release_key "
+                 "for packages that have no signature",
                  name);
     } else if (err == QH_ELIMIT) {
         text_add(error, "%.300s has more than %u bytes; copy it again from the signed release",
@@ -68,7 +69,8 @@ QH_RESULT checksums_read(const char *folder, struct bytes public_key, struct buf
     if (!is_signed(buffer_bytes(list), public_key, buffer_bytes(signature))) {
         text_add(error,
                  "%.300s/" CHECKSUMS_FILE " was changed, or is not signed by the P-256 key that "
-                 "release_key names; get the release again, and check that key",
+                 "release_key names; copy the release again, without converting its line ends, and "
+                 "check that key",
                  place);
         return QH_ESIGNATURE;
     }
