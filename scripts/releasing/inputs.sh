@@ -31,7 +31,7 @@ system_fetch() { # FOLDER SCRATCH RELEASE PACKAGE...
     mapfile -t packages < <(printf '%s\n' "${build_packages[@]}" "${debian_packages[@]}" "${@:4}" | grep -v '^libraft')
     bookworm_download "$2" amd64 libraft2 libraft-dev &&
         suite_apt deb "$2" amd64 "$suite $suite-security" install -y --download-only --no-install-recommends -o Debug::NoLocking=1 \
-            '?essential' apt faketime debian-archive-keyring "$2"/*.deb "${packages[@]}" &&
+            '?essential' apt datefudge debian-archive-keyring "$2"/*.deb "${packages[@]}" &&
         debs_move "$2" "$1/debian-$3" && debs_move "$2/cache/archives" "$1/debian-$3"
 }
 

@@ -4,10 +4,11 @@
 #   system_run SYSTEM INPUTS FOLDER first COMMAND...
 # shellcheck shell=bash
 
-# The two builds differ in all of these. In one of the two time zones, the date is never that of UTC.
+# The two builds differ in all of these. In at least one of the time zones, the date is not that of UTC. libfaketime would not do for
+# the clock, because utimes() without a time, which dpkg-source calls, then fails now and then.
 declare -A build_path=([first]=/mnt/build [second]=/mnt/the/other/build)
 declare -A build_umask=([first]=022 [second]=077)
-declare -A build_clock=([first]='env TZ=UTC+12' [second]='env TZ=UTC-14 NO_FAKE_STAT=1 faketime -f +400d')
+declare -A build_clock=([first]='env TZ=UTC+12' [second]='env TZ=UTC-14 datefudge 400days')
 declare -A build_jobs=([first]=$(nproc) [second]=$(($(nproc) + 1)))
 
 # The system has exactly these packages. INPUTS vouches for them, so their index needs no signature.
