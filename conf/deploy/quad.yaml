@@ -10,6 +10,8 @@ cluster: example
 admin: ops
 output: example
 packages: packages
+# Only packages that this public key has signed are installed (doc/guides/verify.md).
+# release_key: release.pem
 # After an upgrade, the nodes can go back until `quadhsm cluster format --finalize` (doc/upgrading.md).
 hold_format: true
 # For a staging cluster: also install quadhsm-chaos, which injects faults (doc/guides/chaos.md).
