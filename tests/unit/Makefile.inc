@@ -465,7 +465,7 @@ tests_unit_host_unit_SOURCES = \
 	$(CLIENT_FIXTURE)
 tests_unit_host_unit_LDADD = libqh-pkcs11.la $(CLIENT_TEST_LIBS)
 tests_unit_host_unit_LDFLAGS = $(AM_LDFLAGS) $(STEADY_CLOCK_WRAPS) \
-	-Wl,--wrap=channel_put \
+	-Wl,--wrap=channel_progress_ms \
 	-Wl,--wrap=channel_take \
 	-Wl,--wrap=handle_find \
 	-Wl,--wrap=pool_leave \

@@ -59,18 +59,16 @@ struct handle_item *__wrap_handle_find(const struct handle_table *table, uint64_
     return __real_handle_find(table, number);
 }
 
-/* One thread fails between its request and the answer. Another has the lock of its channel then. */
+/* One thread fails between its request and the answer. Another has the lock of its channel then.
+ * That one asks for the signs of the exchange, which takes the lock in each state of a channel. */
 static atomic_bool fails_beside_lock, lock_is_taken, has_returned;
-static _Atomic(const struct channel *) channel_of_fault;
-static _Thread_local bool has_fault;
-static pthread_t pinger;
+static _Thread_local bool has_fault, keeps_lock;
+static pthread_t keeper;
 
-static void *ping_until_lock_is_taken(void *shared)
+static void *keep_lock(void *exchange)
 {
-    while (!atomic_load(&lock_is_taken)) {
-        shared_channel_ping(shared, UINT32_MAX);
-        nap(1);
-    }
+    keeps_lock = true;
+    (void)shared_channel_signs(exchange);
     return NULL;
 }
 
@@ -80,8 +78,7 @@ void __wrap_shared_channel_wait(struct exchange *const exchanges[], size_t count
 {
     if (atomic_exchange(&fails_beside_lock, false)) {
         has_fault = true;
-        atomic_store(&channel_of_fault, shared_channel_channel(exchanges[0]->shared));
-        NEED(pthread_create(&pinger, NULL, ping_until_lock_is_taken, exchanges[0]->shared) == 0);
+        NEED(pthread_create(&keeper, NULL, keep_lock, exchanges[0]) == 0);
         while (!atomic_load(&lock_is_taken)) {
             nap(1);
         }
@@ -90,18 +87,19 @@ void __wrap_shared_channel_wait(struct exchange *const exchanges[], size_t count
     __real_shared_channel_wait(exchanges, count, until_ms);
 }
 
-TEST_WRAPS(channel_put);
-__typeof__(channel_put) __real_channel_put;
-QH_RESULT __wrap_channel_put(struct channel *channel, const uint8_t *frame, size_t size)
+TEST_WRAPS(channel_progress_ms);
+__typeof__(channel_progress_ms) __real_channel_progress_ms;
+uint64_t __wrap_channel_progress_ms(const struct channel *channel)
 {
-    if (channel == atomic_load(&channel_of_fault) && !atomic_exchange(&lock_is_taken, true)) {
+    if (keeps_lock) {
+        atomic_store(&lock_is_taken, true);
         while (shield_first_fault()[0] == '\0') {
             nap(1);
         }
         nap(200);
         NEED(!atomic_load(&has_returned));
     }
-    return __real_channel_put(channel, frame, size);
+    return __real_channel_progress_ms(channel);
 }
 
 static void *call_until_it_fails(void *unused)
@@ -143,7 +141,7 @@ static void fail_among_threads(enum place place)
     for (size_t i = 0; i < CALLERS; i++) {
         NEED(pthread_join(threads[i], NULL) == 0);
     }
-    NEED(place != NOWHERE || pthread_join(pinger, NULL) == 0);
+    NEED(place != NOWHERE || pthread_join(keeper, NULL) == 0);
     (void)call_until_it_fails(NULL);
 }
 
