@@ -28,6 +28,7 @@ TOP = pathlib.Path(__file__).resolve().parents[2]
 sys.dont_write_bytecode = True
 sys.path.insert(0, str(TOP / "tests/checks"))
 import findings  # noqa: E402
+import pages  # noqa: E402
 
 Line = dict[str, Any]
 
@@ -86,7 +87,7 @@ def ended_calls(history: list[Line]) -> list[Line]:
 
 
 def explain(looks: list[Line], history: list[Line]) -> bool:
-    causes = {finding.name for finding in findings.findings(findings.read(TOP)) if finding.errors}
+    causes = {finding.name for finding in findings.findings(pages.read(TOP, [findings.KINDS])) if finding.errors}
     failed = [call for call in ended_calls(history)
               if call["result"] in ("refused", "unknown") and call.get("error") not in OWN_ERRORS]
     unexplained = 0

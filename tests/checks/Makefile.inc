@@ -28,5 +28,5 @@ SLOW_CHECKS = tests/checks/caches.sh tests/checks/lint.sh tests/checks/schedule.
 
 dist_check_SCRIPTS += $(TREE_CHECKS) $(SLOW_CHECKS)
 TESTS += $(TREE_CHECKS) $(SLOW_CHECKS)
-EXTRA_DIST += tests/weights.txt tests/checks/advice.py tests/checks/findings.py tests/checks/tables.py tests/checks/schedule_cases.py
+EXTRA_DIST += tests/weights.txt tests/checks/advice.py tests/checks/findings.py tests/checks/pages.py tests/checks/tables.py tests/checks/schedule_cases.py
 EXTRA_DIST += tests/checks/code.awk tests/checks/conditions.awk tests/checks/exports.txt tests/checks/reasons.py tests/checks/texts.py tests/checks/verdicts.py

@@ -9,13 +9,11 @@ usage: findings.py TREE [--write]
 
 It then plants one breach of each rule in a copy in memory, which must be found.
 """
-import pathlib
 import re
-import sys
 from collections.abc import Iterator
 from typing import NamedTuple
 
-Tree = dict[str, str]
+from pages import Planted, Tree, main, with_table
 
 KINDS = "src/health/kinds.h"
 FLAGS = "src/base/node_flag.h"
@@ -87,8 +85,7 @@ def guide(tree: Tree) -> str:
     text = tree[GUIDE]
     for name, lines in tables(tree).items():
         marker = f"<!-- The table of {name} is made from {KINDS} by tests/checks/findings.py. -->\n\n"
-        before, after = text.split(marker)
-        text = before + marker + "\n".join(lines) + "\n" + re.sub(r"\A(\|.*\n)*", "", after)
+        text = with_table(text, marker, lines)
     return text
 
 
@@ -114,30 +111,13 @@ def breaches(tree: Tree) -> Iterator[str]:
 
 
 PLANTED = [
-    (RULES, "alert: QuadhsmFrozen", "alert: QuadhsmNew\n alert: QuadhsmFrozen", "the alert New needs"),
-    (RULES, "alert: QuadhsmFrozen", "", "there is no alert Frozen"),
-    (ERRORS, "X(QH_EIO,", 'X(QH_ENEW, 99, "new")\n X(QH_EIO,', "the error ENEW needs"),
-    (FLAGS, "X(OVERLOADED,", 'X(NEW, "new") X(OVERLOADED,', "the flag new needs"),
-    (GUIDE, "| `no_quorum` |", "| `quorum` |", "out of date"),
+    Planted(breaches, RULES, "alert: QuadhsmFrozen", "alert: QuadhsmNew\n alert: QuadhsmFrozen", "the alert New needs"),
+    Planted(breaches, RULES, "alert: QuadhsmFrozen", "", "there is no alert Frozen"),
+    Planted(breaches, ERRORS, "X(QH_EIO,", 'X(QH_ENEW, 99, "new")\n X(QH_EIO,', "the error ENEW needs"),
+    Planted(breaches, FLAGS, "X(OVERLOADED,", 'X(NEW, "new") X(OVERLOADED,', "the flag new needs"),
+    Planted(breaches, GUIDE, "| `no_quorum` |", "| `quorum` |", "out of date"),
 ]
 
 
-def read(top: pathlib.Path) -> Tree:
-    return {name: (top / name).read_text(encoding="utf-8") for name in (KINDS, FLAGS, ERRORS, RULES, GUIDE)}
-
-
-def main(top: pathlib.Path, write: bool) -> bool:
-    if write:
-        (top / GUIDE).write_text(guide(read(top)), encoding="utf-8")
-    tree = read(top)
-    failures = list(breaches(tree))
-    for name, old, new, expected in PLANTED:
-        if not any(expected in breach for breach in breaches({**tree, name: tree[name].replace(old, new)})):
-            failures.append(f"a planted breach was not found: {expected}")
-    for failure in failures:
-        print(failure)
-    return not failures
-
-
 if __name__ == "__main__":
-    sys.exit(not main(pathlib.Path(sys.argv[1]), sys.argv[2:] == ["--write"]))
+    main([KINDS, FLAGS, ERRORS, RULES, GUIDE], GUIDE, guide, PLANTED)

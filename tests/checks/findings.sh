@@ -4,7 +4,7 @@
 # Reads top_srcdir. Prints each breach, then "N passed, N failed".
 failed=0
 for check in findings tables; do
-    python3 "${top_srcdir:-.}/tests/checks/$check.py" "${top_srcdir:-.}" || failed=$((failed + 1))
+    python3 -B "${top_srcdir:-.}/tests/checks/$check.py" "${top_srcdir:-.}" || failed=$((failed + 1))
 done
 echo "$((2 - failed)) passed, $failed failed"
 [ "$failed" -eq 0 ]

@@ -12,13 +12,11 @@ It then plants one breach of each rule in a copy in memory, which must be found.
 """
 import collections
 import functools
-import pathlib
 import re
 import subprocess
-import sys
-from collections.abc import Callable, Iterable, Iterator
+from collections.abc import Iterable, Iterator
 
-Tree = dict[str, str]
+from pages import Planted, Tree, main, with_table
 
 RULES = "conf/monitoring/quadhsm.rules.yml"
 DASHBOARD = "conf/monitoring/grafana-dashboard.json"
@@ -104,11 +102,10 @@ def mechanisms_page(tree: Tree) -> str:
     groups: dict[tuple[str, str, str], list[str]] = {}
     for name, _, key, _, _, flags, approved, *_ in mechanisms(tree[TABLE]):
         groups.setdefault((key.removeprefix("CKK_"), operations(flags), operations(approved)), []).append(f"`{name}`")
-    table = "| key | mechanisms | operations | [with `--fips on`](#with---fips-on) |\n| --- | --- | --- | --- |\n"
+    table = ["| key | mechanisms | operations | [with `--fips on`](#with---fips-on) |", "| --- | --- | --- | --- |"]
     for (key, offered, allowed), names in sorted(groups.items(), key=lambda group: list(KEYS).index(group[0][0])):
-        table += f"| {KEYS[key]} | {', '.join(names)} | {offered} | {'all' if allowed == offered else allowed or 'none'} |\n"
-    before, after = tree[MECHANISMS].split(MARKER)
-    return before + MARKER + table + re.sub(r"\A(\|.*\n)*", "", after)
+        table.append(f"| {KEYS[key]} | {', '.join(names)} | {offered} | {'all' if allowed == offered else allowed or 'none'} |")
+    return with_table(tree[MECHANISMS], MARKER, table)
 
 
 def check_mechanisms(tree: Tree) -> Iterator[str]:
@@ -118,43 +115,23 @@ def check_mechanisms(tree: Tree) -> Iterator[str]:
         yield f"{MECHANISMS}: names {name}, which {TABLE} lacks"
 
 
-Check = Callable[[Tree], Iterator[str]]
-# The check, the file, a text and its replacement, and what the check must then say.
-PLANTED: list[tuple[Check, str, str, str, str]] = [
-    (check_alerts, RULES, "alert: QuadhsmFrozen", "alert: QuadhsmNew", "lacks QuadhsmNew"),
-    (check_alerts, RULES, "alert: QuadhsmFrozen", "alert: QuadhsmNew", "has QuadhsmFrozen"),
-    (check_alerts, RULES, "for: 12h", "for: 13h", "for 13h"),
-    (check_alerts, RULES, "severity: warning", "severity: mild", "(mild,"),
-    (check_metrics, "src/node/x.c", "", '"quadhsm_new"', "metrics.md: lacks quadhsm_new"),
-    (check_metrics, "src/gateway/x.c", "", '"quadhsm_new"', "gateway.md: lacks quadhsm_new"),
-    (check_metrics, METRICS["src/node/"], "`quadhsm_term`", "`quadhsm_old`", "has quadhsm_old"),
-    (check_metrics, METRICS["src/node/"], "`quadhsm_term`", "`quadhsm_frozen`", "quadhsm_frozen twice"),
-    (check_metrics, RULES, "quadhsm_leading", "quadhsm_old", "reads quadhsm_old"),
-    (check_reasons, REASONS, '"starved"', '"new"', "lacks new"),
-    (check_mechanisms, TABLE, "DIGEST(CKM_SHA_1),", "DIGEST(CKM_NEW), DIGEST(CKM_SHA_1),", "out of date"),
-    (check_mechanisms, TABLE, "KDF(CKM_HKDF_DERIVE, ALL", "KDF(CKM_HKDF_DERIVE, NONE", "out of date"),
-    (check_mechanisms, MECHANISMS, "\n## ", "\n`CKM_OLD`\n## ", "names CKM_OLD"),
+PLANTED = [
+    Planted(check_alerts, RULES, "alert: QuadhsmFrozen", "alert: QuadhsmNew", "lacks QuadhsmNew"),
+    Planted(check_alerts, RULES, "alert: QuadhsmFrozen", "alert: QuadhsmNew", "has QuadhsmFrozen"),
+    Planted(check_alerts, RULES, "for: 12h", "for: 13h", "for 13h"),
+    Planted(check_alerts, RULES, "severity: warning", "severity: mild", "(mild,"),
+    Planted(check_metrics, "src/node/x.c", "", '"quadhsm_new"', "metrics.md: lacks quadhsm_new"),
+    Planted(check_metrics, "src/gateway/x.c", "", '"quadhsm_new"', "gateway.md: lacks quadhsm_new"),
+    Planted(check_metrics, METRICS["src/node/"], "`quadhsm_term`", "`quadhsm_old`", "has quadhsm_old"),
+    Planted(check_metrics, METRICS["src/node/"], "`quadhsm_term`", "`quadhsm_frozen`", "quadhsm_frozen twice"),
+    Planted(check_metrics, RULES, "quadhsm_leading", "quadhsm_old", "reads quadhsm_old"),
+    Planted(check_reasons, REASONS, '"starved"', '"new"', "lacks new"),
+    Planted(check_mechanisms, TABLE, "DIGEST(CKM_SHA_1),", "DIGEST(CKM_NEW), DIGEST(CKM_SHA_1),", "out of date"),
+    Planted(check_mechanisms, TABLE, "KDF(CKM_HKDF_DERIVE, ALL", "KDF(CKM_HKDF_DERIVE, NONE", "out of date"),
+    Planted(check_mechanisms, MECHANISMS, "\n## ", "\n`CKM_OLD`\n## ", "names CKM_OLD"),
 ]
 
 
-def read(top: pathlib.Path) -> Tree:
-    names = [RULES, DASHBOARD, REASONS, TABLE, ALERTS, MECHANISMS, MONITORING, *METRICS.values()]
-    names += [str(path.relative_to(top)) for folder in METRICS for path in top.glob(f"{folder}**/*.c")]
-    return {name: (top / name).read_text(encoding="utf-8") for name in names}
-
-
-def main(top: pathlib.Path, write: bool) -> bool:
-    if write:
-        (top / MECHANISMS).write_text(mechanisms_page(read(top)), encoding="utf-8")
-    tree = read(top)
-    failures = [breach for check in (check_alerts, check_metrics, check_reasons, check_mechanisms) for breach in check(tree)]
-    for check, name, old, new, expected in PLANTED:
-        if not any(expected in breach for breach in check({**tree, name: tree.get(name, "").replace(old, new)})):
-            failures.append(f"a planted breach was not found: {expected}")
-    for failure in failures:
-        print(failure)
-    return not failures
-
-
 if __name__ == "__main__":
-    sys.exit(not main(pathlib.Path(sys.argv[1]), sys.argv[2:] == ["--write"]))
+    main([RULES, DASHBOARD, REASONS, TABLE, ALERTS, MECHANISMS, MONITORING, *METRICS.values(),
+          *(f"{folder}**/*.c" for folder in METRICS)], MECHANISMS, mechanisms_page, PLANTED)
