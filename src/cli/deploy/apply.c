@@ -23,6 +23,7 @@ static void plan_offline(struct deploy *deploy)
     const struct deploy_config *config = deploy->config;
     struct deploy_plan *plan = &deploy->plan;
     struct deploy_config_port port;
+    char error[DEPLOY_NOTE_ROOM];
 
     for (unsigned i = 0; i < config->host_count; i++) {
         deploy->world.nodes[i].state = HOST_DOWN;
@@ -36,6 +37,9 @@ static void plan_offline(struct deploy *deploy)
     if (deploy->world.local.stamp_problem[0] != '\0') {
         NOTE(plan, "backups: %s; correct that before `quadhsm deploy apply FILE`",
              deploy->world.local.stamp_problem);
+    }
+    if (deploy_try_packages(deploy, error) != QH_OK) {
+        NOTE(plan, "packages: %s", error);
     }
     for (unsigned i = 0; i < config->officer_count; i++) {
         note_missing(config->officers[i].key, plan);

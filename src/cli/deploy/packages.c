@@ -195,8 +195,8 @@ QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_pac
     if (directory == NULL) {
         return fail(ret_error, err_from_errno(errno), folder,
                     errno == ENOENT
-                        ? "does not exist; make the packages with scripts/package, or name "
-                          "their folder"
+                        ? "does not exist; put the packages of a release there, make them with "
+                          "scripts/package, or name their folder"
                         : "cannot be opened as a folder");
     }
     while (err == QH_OK && (entry = readdir(directory)) != NULL) {
@@ -223,12 +223,11 @@ QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_pac
 }
 
 QH_RESULT deploy_packages_verify(struct deploy_packages *packages, const char *folder,
-                                 struct bytes public_key,
-                                 char ret_error[DEPLOY_PACKAGES_ERROR_ROOM])
+                                 const char *key_path, char ret_error[DEPLOY_PACKAGES_ERROR_ROOM])
 {
     SCOPED(buffer_free) struct buffer list = {NULL, 0};
     struct text error = text_begin(ret_error, DEPLOY_PACKAGES_ERROR_ROOM, "");
-    enum qh_err err = checksums_read(folder, public_key, &list, &error);
+    enum qh_err err = checksums_read(folder, key_path, &list, &error);
 
     for (unsigned i = 0; err == QH_OK && i < packages->count; i++) {
         struct deploy_package *package = &packages->files[i];

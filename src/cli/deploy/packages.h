@@ -8,7 +8,6 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-#include "base/bytes.h"
 #include "base/err.h"
 
 #define DEPLOY_PACKAGES_MAX 32u /* in a folder */
@@ -61,12 +60,11 @@ QH_RESULT deploy_packages_open(const char *folder, bool chaos, struct deploy_pac
                                char ret_error[DEPLOY_PACKAGES_ERROR_ROOM]);
 void deploy_packages_close(struct deploy_packages *packages);
 
-/* Check all opened packages against the checksums for their @folder, which @public_key must have
- * signed. Hosts then get the very bytes that were checked.
+/* Check all opened packages against the checksums for their @folder, which the key in the file
+ * @key_path must have signed. Hosts then get the very bytes that were checked.
  * Errors: those of release/checksums.h, with what to do in @ret_error. */
 QH_RESULT deploy_packages_verify(struct deploy_packages *packages, const char *folder,
-                                 struct bytes public_key,
-                                 char ret_error[DEPLOY_PACKAGES_ERROR_ROOM]);
+                                 const char *key_path, char ret_error[DEPLOY_PACKAGES_ERROR_ROOM]);
 
 /* Read the name of a file. Returns false unless it is one of the packages for hosts. */
 bool deploy_packages_parse(const char *file, struct deploy_package *ret_package);

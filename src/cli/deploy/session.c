@@ -8,7 +8,6 @@
 #include "base/os/file.h"
 #include "base/resolver.h"
 #include "cli/deploy/rules.h"
-#include "cli/login/signer.h"
 #include "config/client_config.h"
 
 #define WHAT_ROOM DEPLOY_NOTE_ROOM
@@ -229,43 +228,43 @@ int deploy_refuse_name(const struct deploy *deploy, const char *name, const char
     return output_misuse(&deploy->cli->output, "%s %s %s", deploy->goal.file, lacks, name);
 }
 
-static int verify_packages(struct deploy *deploy, const char *folder)
-{
-    const struct cli_signer_place place = {.key = deploy->config->release_key,
-                                           .key_option = "user-key",
-                                           .module_option = "user-module",
-                                           .pin_option = "password-file"};
-    SCOPED(buffer_free) struct buffer public_key = {NULL, 0};
-    char error[DEPLOY_PACKAGES_ERROR_ROOM];
-    int status = cli_signer_read_public(deploy->cli, &place, &public_key);
-
-    if (status == EXIT_DONE && deploy_packages_verify(&deploy->packages, folder,
-                                                      buffer_bytes(public_key), error) != QH_OK) {
-        return deploy_fail(deploy, EXIT_FAILED, error, "the packages are refused");
-    }
-    return status;
-}
-
-int deploy_open_packages(struct deploy *deploy)
+QH_RESULT deploy_try_packages(struct deploy *deploy, char ret_error[DEPLOY_NOTE_ROOM])
 {
     const char *given =
         options_maybe_text(&deploy->cli->options, deploy->goal.back ? "back" : "packages");
     const char *folder = given != NULL || deploy->goal.kind == DEPLOY_RESTART || deploy->goal.aborts
                              ? given
                              : deploy->config->packages;
-    char error[DEPLOY_PACKAGES_ERROR_ROOM];
+    enum qh_err err;
+
+    if (folder == NULL) {
+        return QH_OK;
+    }
     /* An older build has quadhsm-chaos in the package quadhsm, so --back does not need the file. */
-    enum qh_err err =
-        folder != NULL ? deploy_packages_open(folder, deploy->config->chaos && !deploy->goal.back,
-                                              &deploy->packages, error)
-                       : QH_OK;
+    err = deploy_packages_open(folder, deploy->config->chaos && !deploy->goal.back,
+                               &deploy->packages, ret_error);
+    if (err == QH_OK && deploy->config->release_key != NULL) {
+        err = deploy_packages_verify(&deploy->packages, folder, deploy->config->release_key,
+                                     ret_error);
+    }
+    if (err != QH_OK && given == NULL && deploy->goal.kind != DEPLOY_UPGRADE) {
+        (void)text_append(ret_error, DEPLOY_NOTE_ROOM,
+                          ". If no host needs an installation, you can remove the line packages: "
+                          "from the file");
+    }
+    return err;
+}
+
+int deploy_open_packages(struct deploy *deploy)
+{
+    char error[DEPLOY_NOTE_ROOM];
+    enum qh_err err = deploy_try_packages(deploy, error);
 
     if (err != QH_OK) {
         return output_fail(&deploy->cli->output, err, error, "opening the packages");
     }
     deploy->goal.has_chaos = deploy_packages_has(&deploy->packages, "quadhsm-chaos");
-    return folder != NULL && deploy->config->release_key != NULL ? verify_packages(deploy, folder)
-                                                                 : EXIT_DONE;
+    return EXIT_DONE;
 }
 
 bool deploy_has_user(const struct deploy *deploy)

@@ -11,10 +11,43 @@
 #include "base/os/fd.h"
 #include "base/os/file.h"
 #include "base/scoped.h"
+#include "cli/keyfile/keyfile.h"
 #include "crypto/core/der.h"
 #include "crypto/core/signer.h"
 
 #define P256_SIZE 32u
+
+/* ---- the key ---- */
+
+static enum qh_err refuse_passphrase(void *argument, struct secret **ret_passphrase,
+                                     char ret_detail[KEYFILE_DETAIL_ROOM])
+{
+    (void)argument;
+    *ret_passphrase = NULL;
+    ret_detail[0] = '\0';
+    return QH_EPIN;
+}
+
+/* Owns: keyfile_close(ret_file), whatever is returned. */
+static QH_RESULT read_key(const char *path, struct keyfile *ret_file, struct text *error)
+{
+    SECRET_SCOPED struct secret *content = NULL;
+    char detail[KEYFILE_DETAIL_ROOM] = "";
+    enum qh_err err = keyfile_read(path, &content, detail);
+
+    if (err != QH_OK) {
+        text_add(error, "release_key names %.300s, which cannot be read: %s", path,
+                 detail[0] != '\0' ? detail : err_message(err));
+    } else if (keyfile_parse(content, refuse_passphrase, NULL, ret_file, detail) != QH_OK ||
+               ret_file->key_count != 1 || ret_file->keys[0].object_class != CKO_PUBLIC_KEY) {
+        err = QH_EMALFORMED;
+        text_add(error, "release_key names %.300s, which is not one public key", path);
+    }
+    if (err != QH_OK) {
+        text_add(error, "; put the public key of the release's signer there");
+    }
+    return err;
+}
 
 /* ---- the list ---- */
 
@@ -49,14 +82,18 @@ static bool is_signed(struct bytes list, struct bytes public_key, struct bytes s
            signer_verify(public_key, list, (struct bytes){pair, sizeof pair}) == QH_OK;
 }
 
-QH_RESULT checksums_read(const char *folder, struct bytes public_key, struct buffer *ret_list,
+QH_RESULT checksums_read(const char *folder, const char *key_path, struct buffer *ret_list,
                          struct text *error)
 {
+    SCOPED(keyfile_close) struct keyfile key = {.key_count = 0};
     SCOPED(buffer_free) struct buffer list = {NULL, 0};
     SCOPED(buffer_free) struct buffer signature = {NULL, 0};
     char here[PATH_MAX] = "", place[PATH_MAX] = "";
-    enum qh_err err;
+    enum qh_err err = read_key(key_path, &key, error);
 
+    if (err != QH_OK) {
+        return err;
+    }
     (void)text_append(here, sizeof here, "%s/" CHECKSUMS_FILE, folder);
     (void)text_append(place, sizeof place, "%s%s", folder, file_exists(here) ? "" : "/..");
     err = read_file(place, CHECKSUMS_FILE, &list, error);
@@ -66,7 +103,7 @@ QH_RESULT checksums_read(const char *folder, struct bytes public_key, struct buf
     if (err != QH_OK) {
         return err;
     }
-    if (!is_signed(buffer_bytes(list), public_key, buffer_bytes(signature))) {
+    if (!is_signed(buffer_bytes(list), key.keys[0].public.spki, buffer_bytes(signature))) {
         text_add(error,
                  "%.300s/" CHECKSUMS_FILE " was changed, or is not signed by the P-256 key that "
                  "release_key names; copy the release again, without converting its line ends, and "

@@ -16,10 +16,10 @@
 #define CHECKSUMS_SIZE_MAX (1u << 20)
 
 /* Read the checksums in @folder or, if it has none, in the folder above it. They must be signed by
- * @public_key, a SubjectPublicKeyInfo in DER.
- * Errors: QH_ESIGNATURE, and those of file_read(), with what to do in @error.
+ * the public key in the file @key_path.
+ * Errors: QH_ESIGNATURE, QH_EMALFORMED, and those of reading a file, with what to do in @error.
  * Owns:   buffer_free(ret_list). */
-QH_RESULT checksums_read(const char *folder, struct bytes public_key, struct buffer *ret_list,
+QH_RESULT checksums_read(const char *folder, const char *key_path, struct buffer *ret_list,
                          struct text *error);
 
 /* Does a line of @list give @hash to a file with this @name, in any folder? */
