@@ -15,7 +15,7 @@ signing_choose() { # file|hsm KEY
 public_key_in_file() { openssl pkey -in "$signing_key" -pubout; }
 public_key_in_hsm() { quadhsm key public -- "$signing_key"; }
 sign_in_file() { openssl dgst -sha256 -sign "$signing_key" -out "$2" "$1"; }
-sign_in_hsm() { quadhsm key sign --in "$1" --out "$2" -- "$signing_key"; }
+sign_in_hsm() { quadhsm key sign --in "$1" --out "$2" -- "$signing_key" >/dev/null; }
 
 # Set $signing_public to the public key as PEM. An unfit key is thus refused before a long build.
 signing_open() {
@@ -24,10 +24,15 @@ signing_open() {
         die "the signing key $signing_key is not on the curve P-256: doc/releasing.md makes one that is"
 }
 
+# All that is in the folder gets published, so it must have nothing else, such as a key.
 checksums_check() { # FOLDER
+    local unlisted
+
     [ -f "$1/SHA256SUMS" ] || die "$1 has no SHA256SUMS: name the folder of a finished release"
     env -C "$1" sha256sum --check --quiet --strict SHA256SUMS ||
         die "the files in $1 differ from their checksums: restore them, or move the folder aside and build it again"
+    unlisted=$(find "$1/" ! -type d -printf '%P\n' | grep -vxF --regexp=SHA256SUMS{,.sig,.new} -f <(cut -c 67- "$1/SHA256SUMS"))
+    [ -z "$unlisted" ] || die "$1 has files that SHA256SUMS lacks. Move them out of the release:"$'\n'"$unlisted"
 }
 
 # The public key is written beside the folder and not into it, because users must get it another way than the release.

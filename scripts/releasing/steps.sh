@@ -93,12 +93,6 @@ files_list() {
         chmod -R u=rwX,go=rX "$files"
 }
 
-# The version that a clone of the previous release gives its packages.
-previous_version() {
-    TZ=UTC0 tree_git log -1 --abbrev=8 --date=format-local:%Y%m%d%H%M%S \
-        --format="$(tree_git show "$previous:configure.ac" | sed -n 's/^AC_INIT(\[quadhsm\], \[\([^]]*\)\].*/\1/p')+git%cd.%h" "$previous"
-}
-
 files_test() {
     [[ $(tree_git rev-parse HEAD) == "$commit" && -z $(tree_git status --porcelain) ]] ||
         die "the tree has changed since this command began, so its tests are not those of the release"
@@ -151,8 +145,9 @@ release_make() { # FOLDER
     done
     step 'comparing the builds' builds_compare
     step 'writing the checksums' files_list
-    build_all previous first "$previous" "$(previous_version)" "${previous_artifacts[@]}"
+    build_all previous first "$previous" "$(scripts/version "$previous")" "${previous_artifacts[@]}"
     step 'testing the files' files_test
     tail -n 1 "$work/log/testing-the-files.log"
+    checksums_check "$work/first/files"
     mv "$work/first/files" "$1" && rm -rf --one-file-system "$work" "$1.lock" || exit 1
 }

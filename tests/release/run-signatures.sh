@@ -55,6 +55,9 @@ check_refused "--sign needs a key" 2 'needs --key' release --sign 1.0.0
 run byte_invert "$node" 3
 check_refused "damaged files are not signed" 1 'differ from their checksums' release --sign 1.0.0 --key owner.key
 run release_write
+run cp owner.key 1.0.0/debian-12
+check_refused "nor is a folder with other files" 1 '^debian-12/owner.key' release --sign 1.0.0 --key owner.key
+run release_write
 run cp owner.key 1.0.0.pem
 check_refused "the public key replaces no other file" 1 'move that file aside' release --sign 1.0.0 --key 1.0.0.pem
 check "so the private key stays" cmp owner.key 1.0.0.pem
@@ -106,7 +109,15 @@ check_refusal "a missing signature" 'SHA256SUMS.sig is missing'
 run rm 1.0.0/SHA256SUMS
 check_refusal "missing checksums" 'SHA256SUMS is missing'
 echo junk >release.pem
-check_refusal "a file that has no key" release.pem
+check_refusal "a file that has no key" 'release.pem, which is not one public key'
+run cp owner.key release.pem
+check_refusal "the private key" 'release.pem, which is not one public key'
+run rm release.pem
+check "an offline plan notes a missing key" prints '^note: packages: release_key names .*release.pem' plan --offline
+check_refused "a recovery names the way on" 1 'release_key names .*remove the line packages:' \
+    "$quadhsm" deploy recover pair.yaml --keep alpha --config "$QUADHSM_CONFIG"
+run release_renew
+check "with all files, the offline plan has no such note" prints_no 'packages:' plan --offline
 printf '#%*s\n' $((1048576 - 2 - $(stat -c %s 1.0.0/SHA256SUMS))) '' >>1.0.0/SHA256SUMS
 run release --sign 1.0.0 --key owner.key
 check "the checksums may have 1 MiB" is_accepted
@@ -139,6 +150,7 @@ run commit table
 run mv 1.0.0 finished
 run install -D pair.yaml inputs/debian-12/gcc.deb
 { echo "# The inputs of quadhsm 9.0.0, which is commit $released." && env -C inputs sha256sum debian-12/gcc.deb; } >finished/INPUTS
+env -C finished sha256sum INPUTS >>finished/SHA256SUMS
 run cp finished/INPUTS inputs
 run rm finished/SHA256SUMS.sig
 run mkdir -p tree/build/release
@@ -148,6 +160,8 @@ run cp printed said
 for missing in 'signing key' licence 'security reports' 'home page' "git tag v9.0.0 ${released:0:8}"; do
     check "it names what only the owner can supply: $missing" grep "^  \* .*$missing" said
 done
+run git -C tree tag rc1 "$released"
+check "another tag does not count" prints 'git tag v9.0.0' tree/scripts/release
 run git -C tree tag v9.0.0 "$released"
 check "with a key and a tag, neither is missing" prints_no 'signing key|git tag' tree/scripts/release --key owner.key --inputs inputs
 check "and OpenSSL verifies the signature" openssl dgst -sha256 -prverify owner.key -signature tree/build/release/9.0.0/SHA256SUMS{.sig,}
@@ -158,6 +172,11 @@ check_refused "and so is a file that INPUTS lacks" 1 'differ from the list INPUT
 check_refused "and the inputs of another commit" 1 "inputs of commit $released" tree/scripts/release --snapshot --inputs inputs
 run rm -r tree/build/release/9.0.0/debian-12
 check_refused "a damaged release does not count as finished" 1 'differ from their checksums' tree/scripts/release
+run sed -i "s/${released:0:8}/$(git -C tree rev-parse --short HEAD)/" tree/doc/releases.md
+run commit changed
+check_refused "a row cannot lead to a commit that has another" 1 'remove the row' tree/scripts/release
+run git clone -q --depth 1 "file://$work/tree" shallow
+check_refused "a shallow clone gets its advice" 1 'git fetch --unshallow' shallow/scripts/release
 run sed -i '/^| 9.0.0/d' tree/doc/releases.md
 run commit corrected
 echo "| 9.0.0 | 2030-01-01 | $(git -C tree rev-parse --short HEAD) | 17 | 9.0.0 |" >>tree/doc/releases.md
