@@ -23,15 +23,6 @@ SERVER_ERRORS = {"500", "503", "504", "InternalException", "DependencyTimeoutExc
 NO_ANSWER = (OSError, EOFError, http.client.HTTPException)
 
 
-def afterwards(ask: Callable[[], Any]) -> Any:
-    """A failed allocation in a handshake with the node can spoil a connection that only the next request uses."""
-    try:
-        return ask()
-    except Refused as refusal:
-        assert refusal.code in SERVER_ERRORS and "TLS" in str(refusal), refusal
-        return ask()
-
-
 class Scarcity:
     def __init__(self, build: str) -> None:
         with open("scarce", "w+b") as file:
@@ -85,11 +76,11 @@ class Scarcity:
         """For a request that differs each time. COUNT grows by one with each change."""
         failures = 0
         for number in itertools.count(1):
-            ask, before = afterwards(prepare), afterwards(count) if count else 0
+            ask, before = prepare(), count() if count else 0
             reached, result = self.attempt(number, ask)
             assert self.gateway.process.poll() is None, f"{what}: allocation {number} has ended the gateway"
             failures += result is None
-            made = afterwards(count) - before if count else 0
+            made = count() - before if count else 0
             if count and made not in ({1} if result is not None else {0} if self.denied else {0, 1}):
                 print(f"FAILED: {what}: allocation {number}: {made} changes, the result {result}, denied={self.denied}")
             if not reached:

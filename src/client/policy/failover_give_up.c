@@ -132,7 +132,7 @@ enum qh_err failover_give_up_at_round(const struct failover *call, uint64_t now_
 {
     const struct failover_round *round = &call->round;
     bool only = call->options.only != NULL;
-    bool may_pass = only ? round->restarted && call->report.round == 0 : round->retryable;
+    bool may_pass = (round->restarted && call->report.round == 0) || (round->retryable && !only);
 
     if (refusal_pending(&call->refusal) ||
         (!round->retryable && refusal_final(&call->refusal, round->tried_count == 1))) {

@@ -156,6 +156,21 @@ START_TEST(a_node_that_confirms_a_wrong_credential_stays_in_use)
 }
 END_TEST
 
+/* Another request may have spoiled the connection, so its error says nothing about this one. */
+START_TEST(an_old_connection_that_fails_for_any_reason_is_replaced_once)
+{
+    const struct failover_failure failure = {.err = QH_ENOMEM, .text = "", .accepted = true};
+
+    NODES_AT(1.0);
+    ck_assert_int_eq(begin_use(), 0);
+    failover_failed(&call, newest, "node", &failure, now_ms);
+    ck_assert_int_eq(run(SILENT, TIMEOUT_MS), 0);
+    failover_failed(&call, newest, "node", &failure, now_ms);
+    ck_assert_int_eq(run(SILENT, TIMEOUT_MS), NOBODY);
+    ck_assert_int_eq(call.result, QH_ENOMEM);
+}
+END_TEST
+
 START_TEST(a_hedge_waits_for_the_budget)
 {
     NODES_AT(1.0, 2.0);
@@ -545,6 +560,7 @@ TEST_MAIN()
     tcase_add_test(tcase, a_queued_request_is_neither_abandoned_nor_sent_again);
     tcase_add_loop_test(tcase, a_node_that_stops_is_left_without_the_budget, 0, 2);
     tcase_add_test(tcase, a_node_that_confirms_a_wrong_credential_stays_in_use);
+    tcase_add_test(tcase, an_old_connection_that_fails_for_any_reason_is_replaced_once);
     tcase_add_test(tcase, a_hedge_waits_for_the_budget);
     tcase_add_test(tcase, a_hedge_goes_only_to_a_node_with_room);
     tcase_add_test(tcase, a_call_returns_when_the_node_has_said_and_the_budget_allows);
