@@ -28,6 +28,8 @@ counts "a failure or a skip is seen after output without a line end" 8 1 'printf
 check "and the end has both" end_has '- one$' '^  two: tests/one/a'
 counts "a failure may be followed by long logs" 8 1 'printf "FAILED: one\n    its cause\n"; seq 300; echo "7 passed, 1 failed"'
 check "and its cause is still shown" grep -q '| *its cause$' "$work/said"
+SERVICE_FAULTS=all check "a campaign takes its word from the table" ends 8 1
+check_refused "but no other word" 2 'must be a number' env SERVICE_FAULTS=some "$tree/scripts/test"
 
 tree_make
 plant 'tests/one/blank' 'exec bash -c "no_such; echo 1 passed, 0 failed" "/my tree/tests/a"'

@@ -6,8 +6,10 @@
 need ccache pkill python3
 tree=$work/tree
 failure_folder=${QH_FAILURE_FOLDER:-}
-unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CI "${!QH_@}" "${!SIM_@}" "${!SEARCH_@}" "${!FUZZ_@}" "${!TORTURE_@}" CHAOS_ROUNDS \
-    LAYOUT_ROUNDS OUTAGE_ROUNDS YEAR_ONLY YEAR_SEEDS MIGRATE_SEEDS DETOUR_DEPTH
+unset MAKEFLAGS MAKELEVEL MAKEOVERRIDES CI "${!QH_@}"
+while read -r campaign _; do
+    unset "$campaign"
+done < <(bash -c '. "$0" && echo "$campaign_sizes"' "$top_srcdir/scripts/testing/parts.sh")
 QH_FAILURE_FOLDER=$failure_folder # for this scenario, and not for its children
 export QH_CACHE=$work/cache TMPDIR=$work # for the folders of scenarios that are meant to fail
 
