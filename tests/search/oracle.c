@@ -274,7 +274,9 @@ static bool event_fits(struct bytes packed, const struct survey *before, const s
 
     MUST(wire_unpack(&quadhsm__audit_event__descriptor, packed, &message));
     event = (const Quadhsm__AuditEvent *)message;
-    fits = event->error == QH_OK && strcmp(event->client, outcome->client) == 0 &&
+    /* The event of a copy has the result of that copy, and not of the request. */
+    fits = (event->error == QH_OK || outcome->operation == QUADHSM__REQUEST__OP_BACKUP_COPIED) &&
+           strcmp(event->client, outcome->client) == 0 &&
            (is_use(outcome->operation) ||
             strcmp(event->operation, operation_find(outcome->operation)->name) == 0) &&
            (login->role == HSM_ROLE_NONE ||
