@@ -274,8 +274,9 @@ static bool event_fits(struct bytes packed, const struct survey *before, const s
 
     MUST(wire_unpack(&quadhsm__audit_event__descriptor, packed, &message));
     event = (const Quadhsm__AuditEvent *)message;
-    /* The event of a copy has the result of that copy, and not of the request. */
-    fits = (event->error == QH_OK || outcome->operation == QUADHSM__REQUEST__OP_BACKUP_COPIED) &&
+    /* Anna reports only copies that have failed, and the event has the result of the copy. */
+    fits = event->error ==
+               (outcome->operation == QUADHSM__REQUEST__OP_BACKUP_COPIED ? QH_EIO : QH_OK) &&
            strcmp(event->client, outcome->client) == 0 &&
            (is_use(outcome->operation) ||
             strcmp(event->operation, operation_find(outcome->operation)->name) == 0) &&
