@@ -247,7 +247,8 @@ QH_RESULT deploy_try_packages(struct deploy *deploy, char ret_error[DEPLOY_NOTE_
         err = deploy_packages_verify(&deploy->packages, folder, deploy->config->release_key,
                                      ret_error);
     }
-    if (err != QH_OK && given == NULL && deploy->goal.kind != DEPLOY_UPGRADE) {
+    if (err != QH_OK && given == NULL && deploy->goal.kind != DEPLOY_APPLY &&
+        deploy->goal.kind != DEPLOY_UPGRADE) {
         (void)text_append(ret_error, DEPLOY_NOTE_ROOM,
                           ". If no host needs an installation, you can remove the line packages: "
                           "from the file");

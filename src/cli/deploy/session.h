@@ -111,7 +111,8 @@ int deploy_refuse_name(const struct deploy *deploy, const char *name, const char
 /* Open the packages of --back, of --packages or of the file, if a folder is named. With
  * release_key, they must be signed. */
 int deploy_open_packages(struct deploy *deploy);
-/* The same, but it reports nothing. Errors: those of packages.h, with what to do in @ret_error. */
+/* The same, but it reports nothing. Errors: those of packages.h, with what to do in @ret_error. In
+ * a disaster, that includes going on without packages. */
 QH_RESULT deploy_try_packages(struct deploy *deploy, char ret_error[DEPLOY_NOTE_ROOM]);
 int deploy_need_client(const struct deploy *deploy);
 bool deploy_is_interactive(const struct deploy *deploy);
