@@ -78,7 +78,7 @@ containers_packages=(catatonit containerd containernetworking-plugins runc prome
     podman golang-github-containernetworking-plugin-dnsname iptables openssh-client openssh-server rclone)
 browser_packages=(chromium curl iproute2)
 go_packages=(golang-go golang-github-thalesignite-crypto11-dev)
-languages_packages=(python3-pykcs11 python3-cryptography golang-go golang-github-miekg-pkcs11-dev nodejs node-typescript)
+languages_packages=(python3-pykcs11 python3-cryptography golang-go golang-github-miekg-pkcs11-dev)
 interop_packages=(
     gnutls-bin p11-kit libnss3-tools libengine-pkcs11-openssl
     osslsigncode sbsigntool cryptsetup-bin

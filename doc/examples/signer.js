@@ -1,4 +1,5 @@
 // Signs each line of standard input with a P-256 key, through pkcs11js and a pool of sessions.
+// It needs Node.js 26.
 //
 //   UV_THREADPOOL_SIZE=N node signer.js MODULE PARTITION LABEL PIN-FILE POOL-SIZE
 //
@@ -130,7 +131,7 @@ class Signer {
   }
 
   /** Waits for the pending signatures, and ends the sessions and the login. Call it once. */
-  async close() {
+  async [Symbol.asyncDispose]() {
     this.#closed = true;
     for (let i = 0; i < this.#size; i++) await this.#acquire();
     this.#module.C_Finalize();
@@ -150,18 +151,14 @@ async function main() {
     throw new Error('usage: signer.js MODULE PARTITION LABEL PIN-FILE POOL-SIZE');
   }
   const size = Number(count);
-  const signer = new Signer({ path, partition, label, pinFile, size });
+  await using signer = new Signer({ path, partition, label, pinFile, size });
   /** @type {Promise<void>[]} */
   const pending = [];
-  try {
-    for await (const message of createInterface({ input: process.stdin, crlfDelay: Infinity })) {
-      pending.push(signer.sign(message).then(
-        (signature) => console.log(`${signature.toString('hex')} ${message}`),
-        (error) => fail(`cannot sign: ${error.message}`)));
-      if (pending.length >= 2 * size) await pending.shift(); // The signer's queue has no limit.
-    }
-  } finally {
-    await signer.close();
+  for await (const message of createInterface({ input: process.stdin, crlfDelay: Infinity })) {
+    pending.push(signer.sign(message).then(
+      (signature) => console.log(`${signature.toHex()} ${message}`),
+      (error) => fail(`cannot sign: ${error.message}`)));
+    if (pending.length >= 2 * size) await pending.shift(); // The signer's queue has no limit.
   }
 }
 

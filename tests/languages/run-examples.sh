@@ -2,7 +2,8 @@
 # doc/guides/languages.md and its examples, on a pair. Each example signs while its node is killed and its PIN is changed. A
 # second run goes through OpenSC's pkcs11-spy, which shows how many calls are in the module at once, and each wrong PIN.
 #
-# Debian has no pkcs11js, and this test installs nothing. The example for Node.js runs only if NODE_PATH leads to pkcs11js.
+# Debian has no pkcs11js, and this test installs nothing. The example for Node.js runs only with Node.js 26, and if
+# NODE_PATH leads to pkcs11js, TypeScript and the types of Node.js.
 #
 # Reads top_builddir and QH_CACHE. Ends with "N passed, N failed".
 set -u
@@ -11,7 +12,8 @@ set -u
 # shellcheck source=tests/lib/guide.sh
 . "$top_srcdir/tests/lib/guide.sh"
 [ "${QH_SANITIZE:-no}" = no ] || skip "a sanitized build"
-PATH=/usr/bin:$PATH # only Debian's Python finds Debian's modules
+mkdir "$work/bin" && ln -s /usr/bin/python3 "$work/bin" # only Debian's Python finds Debian's modules
+PATH=$work/bin:$PATH
 need curl gcc go gofmt java javac
 module=$bin/.libs/libquadhsm-pkcs11.so
 spy=/usr/lib/$(gcc -print-multiarch)/pkcs11-spy.so
@@ -79,10 +81,10 @@ guide_signs() { # WORDS
 }
 
 node_types_hold() {
-    local folders=${NODE_PATH:-.}:/usr/share/nodejs
+    local modules=${pkcs11js%/pkcs11js/*}
 
-    tsc --noEmit --allowJs --checkJs --strict --skipLibCheck --target es2022 --module commonjs --types node \
-        --typeRoots "${folders//://@types,}/@types" "${pkcs11js%.js}.d.ts" signer.js
+    "$modules/.bin/tsc" --noEmit --allowJs --checkJs --strict --skipLibCheck --target esnext --module nodenext --types node \
+        --typeRoots "$modules/@types" "${pkcs11js%.js}.d.ts" signer.js
 }
 
 # ---- the cluster
@@ -216,11 +218,12 @@ check_example Go ./signer
 check "Java: javac does not warn" javac -Xlint:all -Werror -d classes Signer.java
 check_example Java Signer.java
 
-if pkcs11js=$(node -p 'require.resolve("pkcs11js")' 2>/dev/null); then
+if pkcs11js=$(node -p 'parseInt(process.versions.node) >= 26 ? require.resolve("pkcs11js") : process.exit(1)' 2>/dev/null); then
     check "Node.js: the types hold" node_types_hold
     check_example Node.js signer.js
 else
-    skip_part "the example for Node.js" "pkcs11js is missing; run npm install --prefix DIR pkcs11js, and set NODE_PATH=DIR/node_modules"
+    skip_part "the example for Node.js" \
+        "pkcs11js is missing; with Node.js 26, run npm install --prefix DIR pkcs11js typescript @types/node, and set NODE_PATH=DIR/node_modules"
     guide_find command signer.js >>"$work/guide.done" # the skip has reported it
 fi
 guide_close
