@@ -6,7 +6,7 @@ AM_CPPFLAGS = -D_GNU_SOURCE -I$(top_srcdir)/src -I$(top_srcdir) -isystem $(top_b
 # -fPIC and -pie stand here, so that no program can lack them; libtool keeps -pie from the linking of
 # libraries. With -fPIE a program would copy and export the variables of the libraries that it uses. A
 # program with CFLAGS or LDFLAGS of its own begins them with $(AM_CFLAGS) or $(AM_LDFLAGS).
-AM_CFLAGS = -std=gnu11 $(QH_CFLAGS) $(QH_PROGRAM_CFLAGS) \
+AM_CFLAGS = $(QH_LANGUAGE) $(QH_CFLAGS) $(QH_PROGRAM_CFLAGS) \
 	$(LIBUV_CFLAGS) $(SODIUM_CFLAGS) $(OPENSSL_CFLAGS) $(RAFT_CFLAGS) \
 	$(PROTOBUF_CFLAGS) $(YAML_CFLAGS) $(URCU_CFLAGS) $(JANSSON_CFLAGS) $(NGHTTP2_CFLAGS)
 AM_LDFLAGS = $(QH_LDFLAGS) $(QH_PROGRAM_LDFLAGS)

@@ -73,6 +73,14 @@ AS_IF([test "x$enable_sanitize" = xyes || { test "x$enable_fuzz" = xyes && test 
   [enable_sanitize=address,undefined])
 AM_CONDITIONAL([FUZZ], [test "x$enable_fuzz" = xyes])
 
+# The language is C23, which compilers before GCC 14 and clang 18 call C2x. From GCC 15 on, {0} clears
+# only the first member of a union unless the last flag is given.
+QH_TRY_CFLAGS([QH_LANGUAGE], [-std=gnu23])
+AS_IF([test -z "$QH_LANGUAGE"], [QH_TRY_CFLAGS([QH_LANGUAGE], [-std=gnu2x])])
+AS_IF([test -z "$QH_LANGUAGE"], [AC_MSG_ERROR([$CC does not compile C23: install GCC 16, and name it in CC])])
+QH_TRY_CFLAGS([QH_LANGUAGE], [-fzero-init-padding-bits=all])
+AC_SUBST([QH_LANGUAGE])
+
 # Warnings and hardening stand in variables of ours, so that a user's CFLAGS
 # stay the user's. Each flag is tried before it is used, together with the
 # CFLAGS given to configure: -D_FORTIFY_SOURCE needs an optimising compiler and is left out
@@ -125,6 +133,7 @@ AS_ECHO(["
   $PACKAGE $VERSION
     prefix        $prefix
     compiler      $CC
+    language     $QH_LANGUAGE
     flags         $CFLAGS
     warnings     $QH_CFLAGS
     preprocessor $QH_CPPFLAGS

@@ -22,7 +22,7 @@ PROTO_H = $(PROTO_FILES:.proto=.pb-c.h)
 PROTO_GENERATED = $(PROTO_C) $(PROTO_H)
 nodist_libqh_proto_la_SOURCES = $(PROTO_GENERATED)
 libqh_proto_la_SOURCES =
-libqh_proto_la_CFLAGS = -std=gnu11 $(QH_PROGRAM_CFLAGS) -fvisibility=hidden $(PROTOBUF_CFLAGS)
+libqh_proto_la_CFLAGS = $(QH_LANGUAGE) $(QH_PROGRAM_CFLAGS) -fvisibility=hidden $(PROTOBUF_CFLAGS)
 libqh_proto_la_LIBADD = $(PROTOBUF_LIBS)
 BUILT_SOURCES += $(PROTO_GENERATED)
 CLEANFILES += $(PROTO_GENERATED)

@@ -60,11 +60,11 @@ src/base/version.o: src/base/version_text.h
 vpath %.c $(top)
 %.o: %.c | $(GENERATED)
 	@mkdir -p $(@D)
-	$(CC) -std=gnu11 $(DEFINES) $(INCLUDES) $(PRELUDE) $(WARNINGS) -fstack-protector-strong \
+	$(CC) -std=gnu2x $(DEFINES) $(INCLUDES) $(PRELUDE) $(WARNINGS) -fstack-protector-strong \
 		-ffile-prefix-map=$(top)/= $(CFLAGS) -MD -MP -c -o $@ $<
 
 proto/%.o: proto/%.c | $(GENERATED)
-	$(CC) -std=gnu11 -Iproto $(INCLUDES) -ffile-prefix-map=$(top)/= $(CFLAGS) -c -o $@ $<
+	$(CC) -std=gnu2x -Iproto $(INCLUDES) -ffile-prefix-map=$(top)/= $(CFLAGS) -c -o $@ $<
 
 -include $(shell find . -name '*.d')
 

@@ -53,7 +53,7 @@ includes() { # FLAGS LIST
 }
 
 tidy_files() { # FLAGS; the names come from standard input
-    flags=$(echo "-std=gnu11 -D_GNU_SOURCE -DHAVE_CONFIG_H -I$top_builddir -I. -Isrc -Isrc/client $1" | tr -s ' \n' ' ')
+    flags=$(echo "-std=gnu2x -D_GNU_SOURCE -DHAVE_CONFIG_H -I$top_builddir -I. -Isrc -Isrc/client $1" | tr -s ' \n' ' ')
     cat >"$work/files"
     includes "$flags" "$work/files" >"$work/includes"
     # shellcheck disable=SC2086 # the flags are words

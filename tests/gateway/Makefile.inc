@@ -44,7 +44,7 @@ EXTRA_DIST += tests/gateway/lagging.py tests/gateway/lagging_table.py
 
 check_LTLIBRARIES += tests/gateway/scarce.la
 tests_gateway_scarce_la_SOURCES = tests/gateway/scarce.c
-tests_gateway_scarce_la_CFLAGS = -std=gnu11
+tests_gateway_scarce_la_CFLAGS = $(QH_LANGUAGE)
 tests_gateway_scarce_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
 
 # The gateway beside `vault server -dev`.

@@ -31,7 +31,7 @@ same_numbers() {
     } >"$work/numbers.c"
     [ "$(grep -c _Static_assert "$work/numbers.c")" -gt 150 ] || return 1
     # shellcheck disable=SC2046 # words are wanted
-    "${CC:-gcc}" -std=gnu11 -Werror -fsyntax-only -I"$top_srcdir/src" -I"$top_srcdir/src/client" \
+    "${CC:-gcc}" -std=gnu2x -Werror -fsyntax-only -I"$top_srcdir/src" -I"$top_srcdir/src/client" \
         $(pkg-config --cflags nss) "$work/numbers.c"
 }
 # Nothing that a cluster knows lacks its name.

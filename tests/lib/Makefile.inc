@@ -28,22 +28,22 @@ endif
 # A module for LD_PRELOAD, also in processes that have no sanitizer.
 check_LTLIBRARIES += tests/lib/quickhash.la
 tests_lib_quickhash_la_SOURCES = tests/lib/quickhash.c
-tests_lib_quickhash_la_CFLAGS = -std=gnu11
+tests_lib_quickhash_la_CFLAGS = $(QH_LANGUAGE)
 tests_lib_quickhash_la_LDFLAGS = -module -avoid-version -shared -rpath /nowhere -Wl,-z,relro -Wl,-z,now
 
 check_LTLIBRARIES += tests/lib/faulty_rsa.la
 tests_lib_faulty_rsa_la_SOURCES = tests/lib/faulty_rsa.c
-tests_lib_faulty_rsa_la_CFLAGS = -std=gnu11
+tests_lib_faulty_rsa_la_CFLAGS = $(QH_LANGUAGE)
 tests_lib_faulty_rsa_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
 
 check_LTLIBRARIES += tests/lib/loaded_dice.la
 tests_lib_loaded_dice_la_SOURCES = tests/lib/loaded_dice.c
-tests_lib_loaded_dice_la_CFLAGS = -std=gnu11
+tests_lib_loaded_dice_la_CFLAGS = $(QH_LANGUAGE)
 tests_lib_loaded_dice_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
 
 check_LTLIBRARIES += tests/lib/other_heap.la
 tests_lib_other_heap_la_SOURCES = tests/lib/other_heap.c
-tests_lib_other_heap_la_CFLAGS = -std=gnu11
+tests_lib_other_heap_la_CFLAGS = $(QH_LANGUAGE)
 tests_lib_other_heap_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
 
 # Scripts source it, cluster.sh among them.

@@ -65,8 +65,9 @@ prepare_sources() {
 compile() { # FLAG...
     local -a flags
 
+    # The releases are older than C23, so the later -std wins.
     # shellcheck disable=SC2046,SC2086,SC2207 # words are wanted
-    flags=(-std=gnu11 -D_GNU_SOURCE -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
+    flags=($(configured QH_LANGUAGE) -std=gnu11 -D_GNU_SOURCE -w -fPIC -fvisibility=hidden -Isrc -I. $(pkg-config --cflags $packages))
     xargs -P "$(nproc)" -I{} "${CC:-gcc}" "${flags[@]}" "$@" -c {} -o {}.o
 }
 

@@ -35,6 +35,13 @@ struct test_suite {
 
 void test_register(struct test_suite *suite);
 
+/* Marks an array of bytes that a string fills wholly, so that it has no room for the NUL. */
+#if __has_attribute(nonstring)
+#define TEST_NONSTRING __attribute__((nonstring))
+#else
+#define TEST_NONSTRING
+#endif
+
 /* Declare the function that takes all calls of @function in a program that is linked with
  * -Wl,--wrap=function. */
 #define TEST_WRAPS(function) __typeof__(function) __wrap_##function

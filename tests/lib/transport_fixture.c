@@ -157,7 +157,7 @@ static void open_loop(struct fixture *fixture)
         node->fixture = fixture;
         node->id = i + 1;
         node->hello = (struct transport_hello){
-            .cluster = "one and the same",
+            .cluster = "all of one kind",
             .generation = 1,
             .id = i + 1,
             .start_count = 5,

@@ -21,7 +21,7 @@ bool liar_speaks(const struct node *node)
 
 struct buffer liar_transaction(void)
 {
-    static const uint8_t value[3] = "lie";
+    static const uint8_t value[] = {'l', 'i', 'e'};
     uint8_t id[ONCE_ID_SIZE] = {0};
     struct txn_builder builder;
     struct buffer transaction;

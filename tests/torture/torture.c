@@ -15,6 +15,7 @@
 #include <sodium.h>
 
 #include "base/clock.h"
+#include "base/text.h"
 #include "tests/lib/driver.h"
 
 #define NS_PER_MS 1000000u
@@ -115,11 +116,9 @@ struct victims {
 
 static void add_victim(struct victims *victims, struct cluster_node *node)
 {
-    size_t used = strlen(victims->names);
-
+    (void)text_append(victims->names, sizeof victims->names, "%s%s", victims->count > 0 ? " " : "",
+                      node->name);
     victims->nodes[victims->count++] = node;
-    (void)snprintf(victims->names + used, sizeof victims->names - used, "%s%s", used > 0 ? " " : "",
-                   node->name);
 }
 
 static struct cluster_node *draw_node(struct torture *torture, const struct cluster_node *avoid)

@@ -36,7 +36,7 @@ tests_wan_qh_import_LDADD = $(CLIENT_LIBS)
 # A module for LD_PRELOAD, also in processes that have no sanitizer.
 check_LTLIBRARIES += tests/wan/stall.la
 tests_wan_stall_la_SOURCES = tests/wan/stall.c
-tests_wan_stall_la_CFLAGS = -std=gnu11
+tests_wan_stall_la_CFLAGS = $(QH_LANGUAGE)
 tests_wan_stall_la_LDFLAGS = $(tests_lib_quickhash_la_LDFLAGS)
 
 # The operator's whole life, and half-broken links, at the longest supported distance. Each step prints its time.

@@ -26,5 +26,5 @@ EXTRA_DIST += \
 # A module for LD_PRELOAD, also in processes that have no sanitizer.
 check_LTLIBRARIES += tests/year/cutoff.la
 tests_year_cutoff_la_SOURCES = tests/year/cutoff.c
-tests_year_cutoff_la_CFLAGS = -std=gnu11
+tests_year_cutoff_la_CFLAGS = $(QH_LANGUAGE)
 tests_year_cutoff_la_LDFLAGS = -module -avoid-version -shared -rpath /nowhere -Wl,-z,relro -Wl,-z,now

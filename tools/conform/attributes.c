@@ -40,7 +40,7 @@ static const struct {
 
 static CK_OBJECT_HANDLE make_aes(enum origin origin, CK_OBJECT_HANDLE base)
 {
-    static uint8_t value[32] = "0123456789abcdef0123456789abcde", info[4] = "info";
+    static uint8_t value[32] = "0123456789abcdef0123456789abcde", info[] = {'i', 'n', 'f', 'o'};
     CK_HKDF_PARAMS hkdf = {CK_FALSE, CK_TRUE, CKM_SHA256, CKF_HKDF_SALT_NULL, NULL, 0, 0, info, 4};
     CK_MECHANISM derivation = {CKM_HKDF_DERIVE, &hkdf, sizeof hkdf};
     CK_MECHANISM generation = {CKM_AES_KEY_GEN, NULL, 0}, wrapping = {CKM_AES_KEY_WRAP, NULL, 0};
@@ -134,7 +134,7 @@ static void check_pair_defaults(void)
 /* Java's KeyAgreement derives a generic secret with default protection and reads its value. */
 static void check_derived_secret(CK_OBJECT_HANDLE base)
 {
-    static uint8_t info[4] = "info";
+    static uint8_t info[] = {'i', 'n', 'f', 'o'};
     CK_HKDF_PARAMS hkdf = {CK_FALSE, CK_TRUE, CKM_SHA256, CKF_HKDF_SALT_NULL, NULL, 0, 0, info, 4};
     CK_MECHANISM mechanism = {CKM_HKDF_DERIVE, &hkdf, sizeof hkdf};
     CK_OBJECT_HANDLE key = CK_INVALID_HANDLE;
@@ -318,7 +318,7 @@ static void check_locked_objects(void)
 
 static void check_reading(void)
 {
-    static uint8_t bytes[16] = "a key's value..", label[5] = "label";
+    static uint8_t bytes[16] = "a key's value..", label[] = {'l', 'a', 'b', 'e', 'l'};
     CK_BYTE value[16], room[2], unique[BUFFER_SIZE];
     CK_ULONG type = 0;
     CK_ATTRIBUTE list[] = {{CKA_VALUE, value, sizeof value},

@@ -333,7 +333,7 @@ static void check_read_only(void)
 
 static void check_searches(void)
 {
-    static uint8_t value[16] = "a secret value..";
+    static uint8_t value[16] = "a secret value.";
     CK_OBJECT_HANDLE found[4], keys[3];
     CK_SESSION_HANDLE session = conform.session;
     struct template template, wanted;

@@ -7,7 +7,7 @@
 
 static uint8_t iv[16] = {1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15, 16};
 static uint8_t aad[20] = "additional data";
-static uint8_t oaep_label[5] = "label";
+static uint8_t oaep_label[] = {'l', 'a', 'b', 'e', 'l'};
 static CK_GCM_PARAMS_V3 gcm = {iv, 12, 96, aad, sizeof aad, 128};
 static CK_CCM_PARAMS ccm = {1000, iv,         12,
                             aad,  sizeof aad, 16}; /* 1000 is the size in exercise_cipher(). */

@@ -27,8 +27,8 @@ static void check_key(struct record_key key, const char *prefix, size_t size)
 
 START_TEST(keys_are_those_of_the_decision)
 {
-    static const uint8_t id[16] = "0123456789abcdef";
-    static const uint8_t object[16] = "ABCDEFGHIJKLMNOP";
+    static const uint8_t id[16] TEST_NONSTRING = "0123456789abcdef";
+    static const uint8_t object[16] TEST_NONSTRING = "ABCDEFGHIJKLMNOP";
 
     check_key(record_key_settings(), "c/settings", 10);
     check_key(record_key_authority(), "c/ca", 4);
@@ -55,8 +55,8 @@ END_TEST
 
 START_TEST(object_keys_are_told_from_others)
 {
-    static const uint8_t id[16] = "0123456789abcdef";
-    static const uint8_t object[16] = "ABCDEFGHIJKLMNOP";
+    static const uint8_t id[16] TEST_NONSTRING = "0123456789abcdef";
+    static const uint8_t object[16] TEST_NONSTRING = "ABCDEFGHIJKLMNOP";
     struct record_key key = record_key_object(id, object);
     struct record_key prefix = record_prefix_objects(id);
     const uint8_t *partition_at = NULL, *object_at = NULL;

@@ -63,7 +63,7 @@ START_TEST(padded_cbc_is_the_same_in_parts_of_any_size)
 {
     static const CK_ULONG sizes[] = {0, 1, 15, 16, 17, 31, 32, 1000};
     static const CK_ULONG parts[] = {1, 15, 16, 17, 100};
-    CK_BYTE iv[16] = "initial vector .";
+    CK_BYTE iv[16] TEST_NONSTRING = "initial vector .";
     CK_MECHANISM mechanism = {CKM_AES_CBC_PAD, iv, sizeof iv};
     CK_OBJECT_HANDLE key = make_secret(CKM_AES_KEY_GEN, 32);
 
@@ -91,7 +91,7 @@ END_TEST
 
 START_TEST(cbc_of_more_than_one_use_may_have_works)
 {
-    CK_BYTE iv[16] = "initial vector .";
+    CK_BYTE iv[16] TEST_NONSTRING = "initial vector .";
     CK_MECHANISM mechanism = {CKM_AES_CBC_PAD, iv, sizeof iv};
     CK_OBJECT_HANDLE key = make_secret(CKM_AES_KEY_GEN, 32);
     CK_ULONG size = 0;
@@ -123,7 +123,7 @@ END_TEST
 
 START_TEST(a_large_decryption_in_place_can_be_repeated_with_more_room)
 {
-    CK_BYTE iv[16] = "initial vector .";
+    CK_BYTE iv[16] TEST_NONSTRING = "initial vector .";
     CK_MECHANISM mechanism = {CKM_AES_CBC_PAD, iv, sizeof iv};
     CK_OBJECT_HANDLE key = make_secret(CKM_AES_KEY_GEN, 32);
     CK_ULONG size = sizeof one;
@@ -191,7 +191,7 @@ END_TEST
 START_TEST(ctr_goes_out_byte_by_byte)
 {
     static const CK_ULONG parts[] = {1, 15, 16, 17, 100};
-    CK_AES_CTR_PARAMS ctr = {128, "\x12\x34\x56\x78 counter \xff\xff\xf8"};
+    CK_AES_CTR_PARAMS ctr = {128, {0x12, 0x34, 0x56, 0x78, [13] = 0xff, 0xff, 0xf8}};
     CK_MECHANISM mechanism = {CKM_AES_CTR, &ctr, sizeof ctr};
     CK_OBJECT_HANDLE key = make_secret(CKM_AES_KEY_GEN, 32);
     CK_ULONG size = sizeof one;
@@ -238,12 +238,13 @@ END_TEST
 START_TEST(ctr_in_parts_counts_to_the_end_and_no_further)
 {
     static const CK_ULONG parts[] = {1, 8, 15, 16, 31, 32};
-    CK_AES_CTR_PARAMS ctr = {9, "counter of nine\xfe"};
+    CK_AES_CTR_PARAMS ctr = {9, "counter of nine"};
     CK_MECHANISM mechanism = {CKM_AES_CTR, &ctr, sizeof ctr};
     CK_OBJECT_HANDLE key = make_secret(CKM_AES_KEY_GEN, 16);
     CK_ULONG size;
 
     ctr.cb[14] = 0x01;
+    ctr.cb[15] = 0xfe;
     for (size_t k = 0; k < 6; k++) {
         OK(crypt_in_parts(true, &mechanism, key, large, 32, parts[k], one, sizeof one, &size));
         GIVES(CKR_DATA_LEN_RANGE,

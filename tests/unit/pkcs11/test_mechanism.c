@@ -22,7 +22,7 @@ static CK_RV open_with(CK_MECHANISM_TYPE type, void *parameter, CK_ULONG size, C
 START_TEST(gcm_parameters_come_with_and_without_bits)
 {
     uint8_t iv[12] = "0123456789a";
-    uint8_t aad[5] = "aadaa";
+    uint8_t aad[5] TEST_NONSTRING = "aadaa";
     CK_NSS_GCM_PARAMS without = {iv, sizeof iv, aad, sizeof aad, 128};
     CK_GCM_PARAMS_V3 with = {iv, sizeof iv, 0, aad, sizeof aad, 96};
     struct mechanism mechanism;
@@ -138,7 +138,7 @@ END_TEST
 
 START_TEST(ccm_says_how_much_there_will_be)
 {
-    uint8_t nonce[14] = "0123456789abc", aad[5] = "aadaa";
+    uint8_t nonce[14] = "0123456789abc", aad[5] TEST_NONSTRING = "aadaa";
     CK_CCM_PARAMS good = {100, nonce, 12, aad, sizeof aad, 16}, ccm = good;
     struct mechanism mechanism;
 

@@ -34,7 +34,7 @@ static Quadhsm__Object *new_object(void)
 static bool is_ml_kem(const Quadhsm__ObjectRef *key, const Quadhsm__Mechanism *mechanism,
                       size_t attributes)
 {
-    return memcmp(key->id.data, "a key's own id..", 16) == 0 && mechanism->type == CKM_ML_KEM &&
+    return memcmp(key->id.data, "a key's own id.", 16) == 0 && mechanism->type == CKM_ML_KEM &&
            attributes == 1;
 }
 
@@ -121,7 +121,7 @@ static int encapsulate(bool has_attributes, size_t room)
         quadhsm_number(QUADHSM_CKA_PARAMETER_SET, QUADHSM_CKP_ML_KEM_768)};
     const struct quadhsm_attribute wanted = quadhsm_text(QUADHSM_CKA_LABEL, "shared");
     const struct quadhsm_object key = {
-        .id = "a key's own id..", .attributes = of_key, .attribute_count = has_attributes ? 2 : 0};
+        .id = "a key's own id.", .attributes = of_key, .attribute_count = has_attributes ? 2 : 0};
 
     return quadhsm_encapsulate(token, &key, &ml_kem, &wanted, 1, ciphertext, room, &size, &made);
 }
@@ -129,7 +129,7 @@ static int encapsulate(bool has_attributes, size_t room)
 static int decapsulate(const void *from, size_t from_size)
 {
     const struct quadhsm_attribute wanted = quadhsm_text(QUADHSM_CKA_LABEL, "shared");
-    const struct quadhsm_object key = {.id = "a key's own id.."};
+    const struct quadhsm_object key = {.id = "a key's own id."};
 
     return quadhsm_decapsulate(token, &key, &ml_kem, from, from_size, &wanted, 1, &made);
 }

@@ -12,7 +12,7 @@
 
 static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
 static struct quadhsm_token *token;
-static const struct quadhsm_object key = {.id = "an object's id.."};
+static const struct quadhsm_object key = {.id = "an object's id."};
 static const struct quadhsm_mechanism ecdsa = {.type = CKM_ECDSA};
 
 static void set_up_token(void)

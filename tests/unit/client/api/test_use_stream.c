@@ -14,7 +14,7 @@
 #define TAG_SIZE 16u
 
 static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
-static const struct quadhsm_object key = {.id = "an object's id.."};
+static const struct quadhsm_object key = {.id = "an object's id."};
 static const struct quadhsm_mechanism gcm = {
     .type = CKM_AES_GCM, .tag_bits = 8 * TAG_SIZE, .iv = "iv", .iv_size = 2};
 static const struct quadhsm_mechanism hmac = {.type = CKM_SHA256_HMAC};

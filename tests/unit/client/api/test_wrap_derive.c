@@ -8,8 +8,8 @@
 
 static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
 static struct quadhsm_token *token;
-static const struct quadhsm_object wrapping = {.id = "the wrapping key", .revision = 3};
-static const struct quadhsm_object key = {.id = "an object's id..", .revision = 7};
+static const struct quadhsm_object wrapping = {.id = "a wrapping key.", .revision = 3};
+static const struct quadhsm_object key = {.id = "an object's id.", .revision = 7};
 
 static void set_up_token(void)
 {

@@ -88,7 +88,7 @@ static void tear_down_token(void)
 
 static int sign_once(void)
 {
-    static const struct quadhsm_object key = {.id = "an object's id.."};
+    static const struct quadhsm_object key = {.id = "an object's id."};
     static const struct quadhsm_mechanism ecdsa = {.type = CKM_ECDSA};
     char signature[16];
     size_t size;

@@ -15,7 +15,7 @@
 #define THREADS 4u
 
 static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
-static const struct quadhsm_object key = {.id = "an object's id.."};
+static const struct quadhsm_object key = {.id = "an object's id."};
 static const struct quadhsm_mechanism hmac = {.type = QUADHSM_CKM_SHA256_HMAC};
 static struct quadhsm_token *token;
 static struct quadhsm_item items[ITEMS];

@@ -17,7 +17,7 @@
 #define LONG_MS QUADHSM_CALL_TIMEOUT_MAX_MS
 
 static const uint8_t partition[QUADHSM_PARTITION_ID_SIZE] = "one partition..";
-static const struct quadhsm_object key = {.id = "an object's id.."};
+static const struct quadhsm_object key = {.id = "an object's id."};
 static const struct quadhsm_mechanism hmac = {.type = QUADHSM_CKM_SHA256_HMAC};
 static const struct quadhsm_mechanism rsa = {.type = QUADHSM_CKM_SHA256_RSA_PKCS};
 static struct quadhsm_token *token;

@@ -10,8 +10,8 @@
 #define ROOM 512u
 
 static struct secret *key;
-static const uint8_t cluster[16] = "cluster number 1";
-static const uint8_t other_cluster[16] = "cluster number 2";
+static const uint8_t cluster[16] TEST_NONSTRING = "cluster number 1";
+static const uint8_t other_cluster[16] TEST_NONSTRING = "cluster number 2";
 
 static struct bytes text(const char *chars)
 {

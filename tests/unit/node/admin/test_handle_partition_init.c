@@ -352,7 +352,7 @@ static void keep_destroyed_objects(void)
 /* Another node has the same request, and another time. */
 static void trash_first_object(void)
 {
-    static const uint8_t id[OBJECT_ID_SIZE], once[ONCE_ID_SIZE] = "another node....";
+    static const uint8_t id[OBJECT_ID_SIZE], once[ONCE_ID_SIZE] TEST_NONSTRING = "another node....";
     struct record_key key = record_key_object(first, id);
     struct record_key in_trash = record_key_destroyed(1, first, id);
     struct txn_builder builder;

@@ -8,7 +8,7 @@
 static struct transport_hello example(size_t name_length)
 {
     struct transport_hello hello = {
-        .cluster = "0123456789abcdef",
+        .cluster = "0123456789abcde",
         .generation = 2,
         .id = 0xfedcba9876543210u,
         .start_count = 3,

@@ -96,7 +96,7 @@ START_TEST(each_side_hears_the_hello_of_the_other)
 {
     ck_assert_uint_eq(fixture.nodes[0].heard.id, 2);
     ck_assert_str_eq(fixture.nodes[0].heard.name, "beta");
-    ck_assert_mem_eq(fixture.nodes[1].heard.cluster, "one and the same", 16);
+    ck_assert_mem_eq(fixture.nodes[1].heard.cluster, "all of one kind", 16);
     ck_assert_uint_eq(fixture.nodes[1].heard.generation, 1);
     ck_assert_uint_eq(fixture.nodes[1].heard.start_count, 5);
     ck_assert_uint_eq(fixture.nodes[1].heard.nonce, 77);
