@@ -165,7 +165,7 @@ static bool take_part(struct reader *reader, const struct head *head, struct byt
 /* Append the body to @body, unless that is NULL. Returns the status, or 0. */
 static unsigned take_answer(struct reader *reader, struct buffer *body)
 {
-    struct bytes part;
+    struct bytes part = {NULL, 0};
     struct head head;
 
     if (!take_final_head(reader, &head)) {
