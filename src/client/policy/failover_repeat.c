@@ -192,6 +192,8 @@ bool failover_repeat_admit(struct failover *call, struct failover_next *next, ui
         failover_repeat_plan(call, now_ms);
     }
     if (should_split(call, next->node, now_ms)) {
+        /* The items begin new calls, which know of no earlier attempt. */
+        balancer_count(call->terms.balancer, QUADHSM_COUNT_FAILOVERS);
         strikes->split = true;
         failover_cancel(call, QH_ECONN);
         return false;

@@ -238,6 +238,14 @@ END_TEST
 
 /* ---- batches ---- */
 
+START_TEST(a_bulk_call_that_leaves_a_dead_node_counts_as_a_failover)
+{
+    set_nodes(dies, does_all);
+    ck_assert_int_eq(quadhsm_use_many(token, items, 2), QUADHSM_OK);
+    ck_assert_uint_gt(quadhsm_count(handle, QUADHSM_COUNT_FAILOVERS), 0);
+}
+END_TEST
+
 START_TEST(only_the_faulty_item_of_a_bulk_call_fails)
 {
     set_nodes(dies_of_one, dies_of_one);
@@ -362,6 +370,7 @@ TEST_MAIN_WITH_THREADS()
     tcase_add_test(group, nodes_that_die_slowly_do_not_send_the_call_to_a_third);
     tcase_add_test(group, other_threads_of_the_handle_are_not_blamed);
     tcase_add_test(group, long_data_is_not_begun_at_a_third_node);
+    tcase_add_test(group, a_bulk_call_that_leaves_a_dead_node_counts_as_a_failover);
     tcase_add_test(group, only_the_faulty_item_of_a_bulk_call_fails);
     tcase_add_test(group, a_faulty_portion_does_not_fail_the_next_one);
     tcase_add_loop_test(group, a_bulk_call_of_faulty_items_ends_two_nodes, 0, 2);
