@@ -131,11 +131,15 @@ class Signer {
   }
 
   /** Waits for the pending signatures, and ends the sessions and the login. Call it once. */
-  async [Symbol.asyncDispose]() {
+  async close() {
     this.#closed = true;
     for (let i = 0; i < this.#size; i++) await this.#acquire();
     this.#module.C_Finalize();
     this.#module.close();
+  }
+
+  async [Symbol.asyncDispose]() {
+    await this.close();
   }
 }
 

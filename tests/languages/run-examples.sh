@@ -87,6 +87,12 @@ node_types_hold() {
         --typeRoots "$modules/@types" "${pkcs11js%.js}.d.ts" signer.js
 }
 
+node_closes() {
+    QUADHSM_CONFIG=$app node -e 'const { Signer } = require("./signer.js");
+        const signer = new Signer({ path: process.argv[1], partition: "web", label: "tokens", pinFile: "app.pin", size: 1 });
+        signer.close().then(() => signer.sign("late")).catch((error) => console.log(error.message));' "$module"
+}
+
 # ---- the cluster
 
 signed_by() { # NODE
@@ -220,10 +226,11 @@ check_example Java Signer.java
 
 if pkcs11js=$(node -p 'parseInt(process.versions.node) >= 26 ? require.resolve("pkcs11js") : process.exit(1)' 2>/dev/null); then
     check "Node.js: the types hold" node_types_hold
+    check "Node.js: a program that loads the example can close its signer" prints '^the signer is closed$' node_closes
     check_example Node.js signer.js
 else
     skip_part "the example for Node.js" \
-        "pkcs11js is missing; with Node.js 26, run npm install --prefix DIR pkcs11js typescript @types/node, and set NODE_PATH=DIR/node_modules"
+        "it needs Node.js 26 and pkcs11js: run npm install --prefix DIR pkcs11js typescript @types/node, and set NODE_PATH=DIR/node_modules"
     guide_find command signer.js >>"$work/guide.done" # the skip has reported it
 fi
 guide_close
