@@ -23,6 +23,8 @@ LIBRARIES = $(top)/build/ports/windows/libraries
 LIBRARY_LIBS = -L$(LIBRARIES)/lib -lssl -lcrypto -lsodium -lyaml -lprotobuf-c -ljansson
 SYSTEM_LIBS = -lws2_32 -lbcrypt -lsynchronization -ladvapi32 -lntdll
 
+# The language is that of configure.ac, which says what the second flag is for. Older compilers lack that flag.
+STANDARD := -std=gnu2x $(shell flag=-fzero-init-padding-bits=all; $(CC) $$flag -E -x c /dev/null >/dev/null 2>&1 && echo $$flag)
 # The warnings are those of configure.ac. PE files have no visibility, which is the attribute that gcc would warn about.
 WARNINGS := $(shell sed -n '/-Wall -Wextra/,/-Wimplicit-fallthrough/p' $(top)/configure.ac | grep -o -e '-W[a-z0-9=-]*') \
 	-Wno-attributes
@@ -60,11 +62,11 @@ src/base/version.o: src/base/version_text.h
 vpath %.c $(top)
 %.o: %.c | $(GENERATED)
 	@mkdir -p $(@D)
-	$(CC) -std=gnu2x $(DEFINES) $(INCLUDES) $(PRELUDE) $(WARNINGS) -fstack-protector-strong \
+	$(CC) $(STANDARD) $(DEFINES) $(INCLUDES) $(PRELUDE) $(WARNINGS) -fstack-protector-strong \
 		-ffile-prefix-map=$(top)/= $(CFLAGS) -MD -MP -c -o $@ $<
 
 proto/%.o: proto/%.c | $(GENERATED)
-	$(CC) -std=gnu2x -Iproto $(INCLUDES) -ffile-prefix-map=$(top)/= $(CFLAGS) -c -o $@ $<
+	$(CC) $(STANDARD) -Iproto $(INCLUDES) -ffile-prefix-map=$(top)/= $(CFLAGS) -c -o $@ $<
 
 -include $(shell find . -name '*.d')
 
