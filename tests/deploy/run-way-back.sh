@@ -50,7 +50,8 @@ check "to the released build" hosts_have 1
 check "which has the later key" prints later key list
 check "no signature has failed" signer_is_content
 
-run deploy upgrade --packages "$work/packages-2"
+check "the next upgrade says that the older nodes may hide a hold" \
+    prints 'hold of an earlier upgrade' deploy upgrade --packages "$work/packages-2"
 check "a second backup leaves the first" ls "$work"/before-2{,_2}.qhbackup
 check "the hold outlasts that" has_format 15 true
 run officer cluster format --auto --yes

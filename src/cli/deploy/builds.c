@@ -250,14 +250,26 @@ static bool has_marker(const struct deploy_seen *seen)
     return seen->has_marker;
 }
 
+static const char *how_to_keep_open(const struct deploy_plan *plan)
+{
+    if (deploy_builds_holds(plan)) {
+        return "Only releases after 0.2.1 can hold the format";
+    }
+    if (deploy_world_select(plan->world, has_marker) != 0) {
+        return "But a host has the marker hold-format, which may hold it";
+    }
+    if (!plan->world->cluster.facts.format_hold_known) {
+        return "`quadhsm deploy upgrade FILE --hold` keeps it open. So does the hold of an earlier "
+               "upgrade, which these nodes cannot show";
+    }
+    return "`quadhsm deploy upgrade FILE --hold` keeps it open";
+}
+
 void deploy_builds_note_way_back(struct deploy_plan *plan)
 {
     const struct deploy_world *world = plan->world;
     unsigned format = deploy_builds_format(world, world->version);
-    const char *keep = deploy_builds_holds(plan) ? "Only releases after 0.2.1 can hold the format"
-                       : deploy_world_select(world, has_marker) != 0
-                           ? "But a host has the marker hold-format, which may hold it"
-                           : "`quadhsm deploy upgrade FILE --hold` keeps it open";
+    const char *keep = how_to_keep_open(plan);
 
     if (will_be_held(plan)) {
         NOTE(plan, "the way back stays open, because an upgrade leaves the format held "
