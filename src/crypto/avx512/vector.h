@@ -36,15 +36,16 @@ INLINE vector subtract(vector left, vector right)
     return _mm512_sub_epi64(left, right);
 }
 
-/* A shift by 64 @bits or more gives 0. */
+/* A shift by 64 to 255 @bits gives 0. The count of the intrinsics is signed or unsigned, depending
+ * on the compiler and its optimisation, and a byte converts to both without a warning. */
 INLINE vector shift_right(vector value, unsigned bits)
 {
-    return _mm512_srli_epi64(value, bits);
+    return _mm512_srli_epi64(value, (uint8_t)bits);
 }
 
 INLINE vector shift_left(vector value, unsigned bits)
 {
-    return _mm512_slli_epi64(value, bits);
+    return _mm512_slli_epi64(value, (uint8_t)bits);
 }
 
 /* All ones in each lane of @value that has this @bit. */
