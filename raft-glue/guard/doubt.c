@@ -163,6 +163,22 @@ static const struct doubt_state *find_answer(const struct guard *guard, raft_id 
 
 /* ---- the pair ---- */
 
+static bool is_ahead(const struct doubt_state *state, const struct doubt_state *other)
+{
+    return state->last_term != other->last_term ? state->last_term > other->last_term
+                                                : state->last_index > other->last_index;
+}
+
+/* A leader counts a new voter as soon as its own log has the promotion. It can then commit earlier
+ * entries with a member that never learns of its vote. So each entry that the partner lacks may be
+ * committed, whatever membership @member reports. */
+static bool may_have_voted(const struct doubt_state *member, const struct doubt_state *partner)
+{
+    return member->last_index > partner->applied_index &&
+           (is_ahead(member, partner) || !member->settled ||
+            member->membership != partner->membership);
+}
+
 /* If this node was the last leader, its earlier start may have promoted a member without the other
  * voter's knowledge, and committed entries with that member alone. */
 static bool none_was_promoted(const struct guard *guard, const struct doubt_state *partner)
@@ -173,8 +189,7 @@ static bool none_was_promoted(const struct guard *guard, const struct doubt_stat
         const struct doubt_state *answer = find_answer(guard, configuration->servers[i].id);
 
         if (configuration->servers[i].role != RAFT_VOTER &&
-            (answer == NULL || (answer->last_index > partner->applied_index &&
-                                !(answer->settled && answer->membership == partner->membership)))) {
+            (answer == NULL || may_have_voted(answer, partner))) {
             return false;
         }
     }

@@ -58,6 +58,8 @@ run --scenario full-disk --seed 51 --seconds 0
 check "a node whose first message is a snapshot installs it" "$ok" -eq 1
 run --scenario narrow-log --seed 240 --seconds 0
 check "no drawn delay deposes a leader while a follower is away" "$ok" -eq 1
+run --scenario restored-roles --seed 8542520027 --seconds 0
+check "a pair loses nothing that its restored leader has committed with a new voter" "$ok" -eq 1
 run --scenario lagging-heir --seeds 20
 check "a witness hands over to a node that was catching up" "$ok" -eq 20
 for scenario in repair-three repair-four repair-five repair-spread; do
