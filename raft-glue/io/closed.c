@@ -4,9 +4,10 @@
  *   truncate, install of a snapshot --> lower the note, at once and durably --> raft_uv
  *
  * raft_uv does not report when it closes a segment. Therefore this module looks at the directory,
- * at most once every LINK_CLOSED_MS, and only after something was appended. Raising the note takes
- * three or four fsyncs for each segment. Segments that were closed in the last LINK_CLOSED_MS
- * before a crash are not noted yet, so their loss would not be detected.
+ * LINK_CLOSED_MS after an append. A slow disk closes the segment later than that, so it also looks
+ * every LINK_CLOSED_IDLE_MS while nothing is appended. Raising the note takes three or four fsyncs
+ * for each segment. Segments that were closed since the last look before a crash are not noted
+ * yet, so their loss would not be detected.
  *
  * The note must never claim more than the directory has, because the next start would be refused.
  * This is why the fsyncs have their order. It is also why a look does not count if it began before
@@ -154,8 +155,8 @@ void link_closed_look_later(struct link *link)
 {
     uv_timer_t *timer = &link->closed->timer;
 
-    if (!uv_is_active((uv_handle_t *)timer)) {
-        (void)uv_timer_start(timer, on_timer, LINK_CLOSED_MS, 0);
+    if (!uv_is_active((uv_handle_t *)timer) || uv_timer_get_due_in(timer) > LINK_CLOSED_MS) {
+        (void)uv_timer_start(timer, on_timer, LINK_CLOSED_MS, LINK_CLOSED_IDLE_MS);
     }
 }
 

@@ -45,7 +45,8 @@ static inline struct link *link_of(struct raft_io *io)
 }
 
 #define LINK_TRUNCATE_MS 10000u
-#define LINK_CLOSED_MS 200u /* between two checks of which segments are closed */
+#define LINK_CLOSED_MS 200u       /* between two checks of which segments are closed */
+#define LINK_CLOSED_IDLE_MS 2000u /* the same while nothing is appended */
 
 /* The sizes of a new log file, in bytes. */
 #define LINK_SEGMENT_SIZE_MIN (64u << 10)

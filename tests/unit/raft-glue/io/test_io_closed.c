@@ -3,6 +3,7 @@
  * open. */
 #include <dirent.h>
 #include <fcntl.h>
+#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -220,6 +221,28 @@ START_TEST(all_closed_segments_lost_are_refused)
 }
 END_TEST
 
+/* On a slow disk, libraft renames a full segment long after the last append. The test gives that
+ * name itself, because it cannot delay libraft. */
+START_TEST(a_segment_that_is_closed_late_is_noted_without_another_append)
+{
+    char path[500];
+    char name[300];
+    int fd;
+
+    fill_segments(3);
+    wait_for_note();
+    never_refused(3 * LINK_CLOSED_MS);
+    ck_assert_uint_lt(noted(), next_index - 1);
+    (void)snprintf(path, sizeof path, "%s/%016" PRIu64 "-%016" PRIu64, raft_dir,
+                   last_closed(name) + 1, next_index - 1);
+    fd = open(path, O_WRONLY | O_CREAT | O_EXCL, 0600);
+    ck_assert_int_ge(fd, 0);
+    (void)close(fd);
+    wait_for_note();
+    ck_assert_uint_eq(noted(), next_index - 1);
+}
+END_TEST
+
 START_TEST(a_truncation_lowers_the_note_before_it_happens)
 {
     char name[300];
@@ -319,6 +342,7 @@ TEST_MAIN()
     tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, a_lost_last_closed_segment_with_open_ones_behind_is_refused);
     tcase_add_test(tcase, all_closed_segments_lost_are_refused);
+    tcase_add_test(tcase, a_segment_that_is_closed_late_is_noted_without_another_append);
     tcase_add_test(tcase, a_truncation_lowers_the_note_before_it_happens);
     tcase_add_test(tcase, a_look_under_way_does_not_count_after_a_truncation);
     tcase_add_test(tcase, an_installed_snapshot_lowers_the_note_and_what_follows_raises_it);
