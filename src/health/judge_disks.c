@@ -93,8 +93,8 @@ static void judge_doubt(const struct facts_node *node, int index, bool no_quorum
                 : "a doubtful count of starts, as after a copy of it has run");
 
     if (no_quorum) {
-        findings_advise(finding, "wait some seconds; if this lasts, start and unlock the other "
-                                 "voters, because they must elect a leader");
+        findings_advise(finding, "wait some seconds; if this lasts, do what `quadhsm cluster "
+                                 "status` advises for the quorum");
     } else {
         findings_advise(finding,
                         "wait some seconds; if this lasts, see its log and check its link to the "
@@ -119,6 +119,48 @@ void judge_disks_condition(const struct facts *facts, int index, bool no_quorum,
 }
 
 /* ---- the majority ---- */
+
+static bool is_down(const struct facts_node *node)
+{
+    return !node->self && !node->connected && !facts_answered(node);
+}
+
+static bool is_down_or_locked(const struct facts_node *node)
+{
+    return is_down(node) || node->state == FACTS_LOCKED ||
+           (node->state == FACTS_STARTING && !facts_is_doubtful(node));
+}
+
+/* doc/internals/rollbacks.md lists the cases in which a doubt lasts. */
+static void advise_doubt(const struct judge *judge, struct finding *finding)
+{
+    const struct facts *facts = judge->facts;
+    uint64_t voters = facts_voters(facts);
+    uint64_t others_down = ~voters & facts_select(facts, is_down);
+    char names[FACTS_TEXT_ROOM];
+
+    if ((voters & facts_select(facts, is_down_or_locked)) != 0) {
+        findings_advise(finding,
+                        "a doubtful voter counts when a leader has caught it up: start and unlock "
+                        "the other voters, and wait; only if too few of them are left, run "
+                        "`quadhsm cluster recover` at the node with the newest data");
+    } else if (facts_leader(facts) >= 0) {
+        findings_advise(finding, "a doubtful voter counts when the leader has caught it up: wait");
+    } else if (facts_count(voters) == 2 && others_down != 0) {
+        facts_names(facts, others_down, names);
+        findings_advise(finding,
+                        "a doubtful voter of a pair must hear from the nodes without a vote: start "
+                        "%.100s, and wait; only if you cannot, run `quadhsm cluster recover` at "
+                        "the node with the newest data",
+                        names);
+    } else {
+        findings_advise(finding,
+                        "all voters run; if they hear each other and have no leader after a "
+                        "minute, the doubt does not end by itself: run `quadhsm cluster recover` "
+                        "at the node with the newest log, which may be a replica; `quadhsm node "
+                        "status` on each host shows the end of its log");
+    }
+}
 
 bool judge_disks_no_quorum(const struct judge *judge, unsigned alive)
 {
@@ -145,10 +187,7 @@ bool judge_disks_no_quorum(const struct judge *judge, unsigned alive)
                             ? ""
                             : ", once a majority of the voters runs and can write");
     } else {
-        findings_advise(finding,
-                        "a doubtful voter counts when a leader has caught it up: start and unlock "
-                        "the other voters, and wait; only if too few of them are left, run "
-                        "`quadhsm cluster recover` at the node with the newest data");
+        advise_doubt(judge, finding);
     }
     return true;
 }

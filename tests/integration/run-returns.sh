@@ -135,4 +135,25 @@ check "the owner chooses one" "$quadhsm" cluster recover --config "$work/beta.ya
 run node_restart beta
 check "which makes changes again" soon make_key recovered
 check "and has the older keys" key show counted
+
+# ---- the restored leader of a pair may have promoted a replica
+
+run officer node remove alpha --yes
+node_config gamma west hsm
+node_config rho south replica
+run node_join gamma
+run node_join rho
+run soon is_healthy
+given_leader beta
+run keep beta leader
+run make_key last
+node_kill rho
+run nodes_catch_up beta gamma
+node_kill beta
+run put beta leader
+run node_start beta
+check "the status asks for the replica" soon status_says 'no quorum.*start rho, and wait'
+run node_start rho
+check "whose answer ends the doubt" soon is_healthy
+check "and no key is lost" key show last
 finish

@@ -174,11 +174,11 @@ bool deploy_builds_fit(const struct deploy_plan *plan, const struct deploy_step 
     if (is_too_old(world, version)) {
         return refuse_too_old(plan, version, ret_why);
     }
-    if (plan->goal->back && node != NULL && facts_is_doubtful(node)) {
+    if (plan->goal->back && deploy_world_is_doubtful(world, step->index)) {
         (void)snprintf(
             ret_why, DEPLOY_NOTE_ROOM,
             "%s is doubtful, and an older build may not start there: let it catch up first",
-            node->name);
+            plan->config->hosts[step->index].name);
         return false;
     }
     if (step->kind == STEP_UPGRADE || newer == world->config->host_count) {

@@ -33,9 +33,11 @@ static void check_member(struct deploy_plan *plan, unsigned index)
         NOTE(plan, "%s cannot serve its metrics: `journalctl -u quadhsmd` there says why",
              host->name);
     }
-    /* A node that waits for the other members calls itself starting at first. */
-    if (seen->state == HOST_LOCKED ||
-        (seen->state == HOST_STARTING && !plan->world->cluster.quorum)) {
+    /* A doubtful node calls itself starting, and so does one that waits for the other members. */
+    if (seen->state == HOST_STARTING && deploy_world_is_doubtful(plan->world, index)) {
+        NOTE(plan, "%s is doubtful: if that lasts, do what `quadhsm status` advises", host->name);
+    } else if (seen->state == HOST_LOCKED ||
+               (seen->state == HOST_STARTING && !plan->world->cluster.quorum)) {
         NOTE(plan, "%s is %slocked: run `quadhsm node unlock` there, with --share if it has shares",
              host->name, seen->state == HOST_STARTING ? "starting, and may be " : "");
     }

@@ -284,7 +284,7 @@ static bool is_ahead(const struct deploy_seen *seen, const struct deploy_seen *b
 static void note_logs(struct deploy_plan *plan, unsigned best)
 {
     const struct deploy_config *config = plan->config;
-    const char *chosen = config->hosts[best].name, *serving = NULL;
+    const char *chosen = config->hosts[best].name, *serving = NULL, *doubtful = NULL;
 
     for (unsigned i = 0; i < config->host_count; i++) {
         const struct deploy_seen *seen = &plan->world->nodes[i];
@@ -307,8 +307,11 @@ static void note_logs(struct deploy_plan *plan, unsigned best)
         }
         serving =
             i != best && DEPLOY_HAS(plan->kept, i) && deploy_seen_serves(seen) ? name : serving;
+        doubtful = deploy_world_is_doubtful(plan->world, i) ? name : doubtful;
     }
-    if (has_majority_on_disks(plan, plan->world->nodes[best].generation)) {
+    if (doubtful != NULL) {
+        NOTE(plan, "%s is doubtful: recover only if `quadhsm status` advises that", doubtful);
+    } else if (has_majority_on_disks(plan, plan->world->nodes[best].generation)) {
         NOTE(plan, "the hosts that ssh reaches have the data of a majority. If their nodes can "
                    "start and reach each other, let them, and do not recover");
     }

@@ -97,6 +97,13 @@ const struct facts_node *deploy_world_node(const struct deploy_world *world, uns
     return at >= 0 ? &world->cluster.facts.nodes[at] : NULL;
 }
 
+bool deploy_world_is_doubtful(const struct deploy_world *world, unsigned index)
+{
+    const struct facts_node *node = deploy_world_node(world, index);
+
+    return node != NULL && facts_is_doubtful(node);
+}
+
 const struct facts_gateway *deploy_world_gateway(const struct deploy_world *world, const char *name)
 {
     const struct facts_gateways *gateways = &world->cluster.facts.gateways;

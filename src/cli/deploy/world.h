@@ -206,6 +206,9 @@ unsigned deploy_world_index(const struct deploy_config *config, const char *name
 uint64_t deploy_world_nodes(const struct deploy_config *config, const json_t *names, bool regions);
 uint64_t deploy_world_gateways(const struct deploy_config *config, const json_t *names);
 
+/* Returns true if the cluster reports that the node of this host's row is doubtful. */
+bool deploy_world_is_doubtful(const struct deploy_world *world, unsigned index);
+
 /* These return NULL if the cluster has no such thing. The first takes a host's row. */
 const struct facts_node *deploy_world_node(const struct deploy_world *world, unsigned index);
 const struct facts_gateway *deploy_world_gateway(const struct deploy_world *world,

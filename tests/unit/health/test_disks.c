@@ -315,6 +315,26 @@ START_TEST(a_doubtful_node_neither_counts_nor_serves)
 }
 END_TEST
 
+static const struct {
+    const char *layout, *disks, *advice;
+} doubts[] = {
+    {"hhw", ".gK", "start and unlock the other voters"},
+    {"hhr", ".gK", "start c, and wait"},
+    {"hhr", ".g.", "does not end by itself"},
+    {"hh", "gt", "does not end by itself"},
+    {"hhhhr", ".gg.K", "does not end by itself"},
+};
+
+START_TEST(without_a_leader_the_advice_names_what_can_end_a_doubt)
+{
+    make_disks(doubts[_i].layout, doubts[_i].disks);
+    world.leader = NODES_MAX;
+    ask(0);
+    ck_assert_ptr_nonnull(strstr(get(FINDING_NO_QUORUM)->advice, doubts[_i].advice));
+    ck_assert_ptr_nonnull(strstr(get(FINDING_DOUBTFUL)->advice, "advises for the quorum"));
+}
+END_TEST
+
 START_TEST(many_replicas_share_an_entry_without_the_cause_of_one)
 {
     struct finding entry;
@@ -355,6 +375,8 @@ TEST_MAIN()
     tcase_add_test(tcase, a_locked_node_that_nobody_hears_may_have_a_full_disk);
     tcase_add_test(tcase, only_a_damaged_log_may_need_a_recovery);
     tcase_add_test(tcase, a_doubtful_node_neither_counts_nor_serves);
+    tcase_add_loop_test(tcase, without_a_leader_the_advice_names_what_can_end_a_doubt, 0,
+                        sizeof doubts / sizeof *doubts);
     tcase_add_test(tcase, many_replicas_share_an_entry_without_the_cause_of_one);
     tcase_add_test(tcase, a_node_alone_names_its_disk_and_not_its_links);
     suite_add_tcase(suite, tcase);

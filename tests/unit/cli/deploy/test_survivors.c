@@ -63,6 +63,44 @@ START_TEST(a_witness_with_a_newer_log_is_not_chosen_but_named)
 }
 END_TEST
 
+static bool has_note(const char *words)
+{
+    for (unsigned i = 0; i < plan.notes.count; i++) {
+        if (strstr(plan.notes.all[i], words) != NULL) {
+            return true;
+        }
+    }
+    return false;
+}
+
+START_TEST(a_majority_of_disks_is_no_reason_to_wait_for_a_doubtful_node)
+{
+    seen[1] = seen[0];
+    (void)snprintf(seen[1].node, sizeof seen[1].node, "n1");
+    cluster.facts.nodes[1].connected = true;
+    recover(EAST | DEPLOY_HOST(1));
+    ck_assert(has_note("do not recover"));
+    cluster.facts.nodes[1].condition.disk.doubt = DISK_DOUBT_LOG;
+    recover(EAST | DEPLOY_HOST(1));
+    ck_assert(has_note("n1 is doubtful"));
+    ck_assert(!has_note("do not recover"));
+}
+END_TEST
+
+START_TEST(a_doubtful_node_is_not_taken_for_locked)
+{
+    be_complete();
+    set_voters(2, 4);
+    seen[0].state = HOST_STARTING;
+    make(true);
+    ck_assert(has_note("may be locked"));
+    cluster.facts.nodes[0].condition.disk.doubt = DISK_DOUBT_LOG;
+    make(true);
+    ck_assert(has_note("n0 is doubtful"));
+    ck_assert(!has_note("locked"));
+}
+END_TEST
+
 START_TEST(of_equal_logs_the_only_serving_node_keeps_running)
 {
     seen[2].state = HOST_LOCKED;
@@ -171,6 +209,8 @@ TEST_MAIN()
     tcase_add_checked_fixture(tcase, lose_west, teardown);
     tcase_add_test(tcase, a_higher_term_beats_a_longer_log_unless_its_records_are_damaged);
     tcase_add_test(tcase, a_witness_with_a_newer_log_is_not_chosen_but_named);
+    tcase_add_test(tcase, a_majority_of_disks_is_no_reason_to_wait_for_a_doubtful_node);
+    tcase_add_test(tcase, a_doubtful_node_is_not_taken_for_locked);
     tcase_add_test(tcase, of_equal_logs_the_only_serving_node_keeps_running);
     tcase_add_test(tcase, a_stopped_survivor_is_started_before_any_choice);
     tcase_add_test(tcase, a_majority_or_a_running_node_elsewhere_forbids_a_recovery);
