@@ -131,7 +131,8 @@ check "both are doubtful" soon status_says 'no quorum, 0 of 2 voters count.*clus
 check "neither leads" not node_leads alpha
 check "nor does the other" not node_leads beta
 node_kill alpha beta
-check "the owner chooses one" "$quadhsm" cluster recover --config "$work/beta.yaml" --daemon "$bin/quadhsmd" --yes
+check "the owner chooses one, and is warned" prints 'It is doubtful' \
+    "$quadhsm" cluster recover --config "$work/beta.yaml" --daemon "$bin/quadhsmd" --yes
 run node_restart beta
 check "which makes changes again" soon make_key recovered
 check "and has the older keys" key show counted

@@ -30,6 +30,12 @@ static void say_found(const struct cli *cli, const json_t *found)
                    "It is a replica. No change waits for a replica, so it may lack acknowledged "
                    "changes, such as new keys and revocations. A recovery makes it an hsm node.");
     }
+    if (json_is_true(json_object_get(found, "doubtful"))) {
+        output_say(&cli->output,
+                   "It is doubtful: it has returned from a copy of its machine, so it may lack "
+                   "acknowledged changes, such as new keys and revocations. If another node has a "
+                   "newer log, recover that one.");
+    }
     if (json_is_true(json_object_get(found, "needs_shares"))) {
         output_say(
             &cli->output,

@@ -114,7 +114,8 @@ QH_RESULT force_new_cluster_show(const struct node_config *config)
                  (unsigned long long)identity.generation, (unsigned long long)summary.last_term,
                  (unsigned long long)summary.last_index,
                  config->unlock == CONFIG_UNLOCK_MEMBER ? "true" : "false");
-    (void)printf("\"clock_behind_s\": %llu, ",
+    (void)printf("\"doubtful\": %s, \"clock_behind_s\": %llu, ",
+                 identity.doubt != DISK_DOUBT_NONE ? "true" : "false",
                  (unsigned long long)generation_clock_behind_s(identity.generation, written_unix_s,
                                                                clock_unix_ms()));
     err = print_members(config);
