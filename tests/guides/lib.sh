@@ -155,6 +155,11 @@ guides_cluster() { # [PARTITION [USER]], by default web and www
     export QUADHSM_PIN_FILE=$PIN_FILE
 }
 
+# A program that starts during an outage, and lists the slots only once, otherwise waits just 2 seconds for a node.
+slot_make_not_removable() {
+    printf 'pkcs11:\n  slots: [{partition: %s, slot: 0, removable: false}]\n' "$partition" >>/etc/quadhsm/client.yaml
+}
+
 export HOME=$work
 cd "$work" || exit 1
 run guides_machine

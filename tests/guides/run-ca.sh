@@ -116,6 +116,7 @@ check "RSA PSS signs a certificate" issues rsa -batch '-batch -sigopt rsa_paddin
 check "the RSA authority certifies the P-384 one" certifies_authority
 check "issuing goes on while each node is killed once" steady_outlives works
 steady_say "openssl ca, a certificate and a list each"
+run slot_make_not_removable
 check "issuing waits while both nodes are gone, and goes on" steady_outlives_both works
 steady_say "openssl ca, both nodes gone"
 for label in ca rsa; do

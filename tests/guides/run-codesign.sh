@@ -76,6 +76,7 @@ check "RSA PSS signs an update" signs_update code ' -in ' ' -keyopt rsa_padding_
 check_refused "a key that is not there does not sign" 255 'private key was not found' signs_program code =code =nothing
 check "signing goes on while each node is killed once" steady_outlives signs_release
 steady_say "osslsigncode, sbsign and openssl cms, a signature each"
+run slot_make_not_removable
 check "signing waits while both nodes are gone, and goes on" steady_outlives_both signs_release
 steady_say "code signing, both nodes gone"
 guide_close

@@ -61,6 +61,7 @@ check "it is under RSA-OAEP" prints 'algorithm: rsaesOaep' openssl cms -cmsout -
 check "a changed file is refused" is_refused
 check "it is unwrapped while each node is killed once" steady_outlives unwraps 32
 steady_say "a data key, unwrapped"
+run slot_make_not_removable
 check "unwrapping waits while both nodes are gone, and goes on" steady_outlives_both unwraps 32
 steady_say "a data key, both nodes gone"
 check "MariaDB's keys are wrapped" guide_sh 'rand -hex'

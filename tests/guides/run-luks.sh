@@ -46,6 +46,7 @@ run nodes_catch_up alpha beta
 check "the right PIN still does" settled unlocks
 check "it is unlocked again and again while each node is killed once" steady_outlives unlocks
 steady_say "LUKS, unlocked"
+run slot_make_not_removable
 check "unlocking waits while both nodes are gone, and goes on" steady_outlives_both unlocks
 steady_say "LUKS, both nodes gone"
 guide_close
