@@ -1,10 +1,12 @@
 /* Runs transports on one loop, and records their callbacks. */
 #include "tests/lib/transport_fixture.h"
 
+#include <netinet/in.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/socket.h>
 #include <unistd.h>
 
 #include "base/clock.h"
@@ -302,6 +304,16 @@ void fixture_send(struct fixture *fixture, unsigned from, enum transport_channel
 static void on_tick_closed(uv_handle_t *handle)
 {
     (void)handle;
+}
+
+/* No packet has the highest time to live. On newer kernels, a socket filter would need root. */
+void fixture_set_deaf(const uv_tcp_t *tcp, bool deaf)
+{
+    int lowest = deaf ? 255 : 0;
+    uv_os_fd_t fd = -1;
+
+    ck_assert_int_eq(uv_fileno((const uv_handle_t *)tcp, &fd), 0);
+    ck_assert_int_eq(setsockopt(fd, IPPROTO_IP, IP_MINTTL, &lowest, sizeof lowest), 0);
 }
 
 void fixture_close(struct fixture *fixture)

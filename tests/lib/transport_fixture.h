@@ -107,4 +107,7 @@ void fixture_turn(struct fixture *fixture, const char *condition, const char *fi
 void fixture_send(struct fixture *fixture, unsigned from, enum transport_channel channel,
                   unsigned to, uint32_t number, size_t size);
 
+/* While it is deaf, a connection over IPv4 gets nothing: no data, no acknowledgement, no reset. */
+void fixture_set_deaf(const uv_tcp_t *tcp, bool deaf);
+
 #endif

@@ -1,5 +1,4 @@
 /* Tests inbound connections: replacement by a newer connection, dead peers, and limits. */
-#include <linux/filter.h>
 #include <signal.h>
 #include <sys/resource.h>
 #include <sys/socket.h>
@@ -110,17 +109,6 @@ START_TEST(a_peer_that_leaves_us_but_lives_is_not_gone)
 }
 END_TEST
 
-/* From now on the socket gets nothing: no data, no acknowledgement, no reset. */
-static void make_deaf(const struct conn *conn)
-{
-    struct sock_filter drop = {.code = BPF_RET | BPF_K, .k = 0};
-    struct sock_fprog program = {.len = 1, .filter = &drop};
-    uv_os_fd_t fd = -1;
-
-    ck_assert_int_eq(uv_fileno((const uv_handle_t *)&conn->tcp, &fd), 0);
-    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program), 0);
-}
-
 /* Gamma's connection to beta. */
 static const struct conn *dialled(enum transport_channel channel)
 {
@@ -143,8 +131,8 @@ START_TEST(a_host_that_vanished_is_noticed_and_not_gone)
                  beta()->in_up[TRANSPORT_RAFT][3] == 1 && beta()->in_up[TRANSPORT_RPC][3] == 1);
     for (inbound = beta()->transport->inbound; inbound->hello.id != 3; inbound = inbound->next) {
     }
-    make_deaf(inbound);
-    make_deaf(dialled(inbound->channel));
+    fixture_set_deaf(&inbound->tcp, true);
+    fixture_set_deaf(&dialled(inbound->channel)->tcp, true);
     FIXTURE_WAIT(&fixture, beta()->in_down[0][3] + beta()->in_down[1][3] == 1);
     FIXTURE_WAIT(&fixture, fixture.nodes[2].down[0][2] + fixture.nodes[2].down[1][2] == 1);
     ck_assert_uint_eq(beta()->gone[0][3] + beta()->gone[1][3], 0);
@@ -192,8 +180,8 @@ END_TEST
 START_TEST(a_host_that_vanished_while_it_paused_is_noticed)
 {
     fill_window();
-    make_deaf(dialled(TRANSPORT_RAFT));
-    make_deaf(dialled(TRANSPORT_RPC));
+    fixture_set_deaf(&dialled(TRANSPORT_RAFT)->tcp, true);
+    fixture_set_deaf(&dialled(TRANSPORT_RPC)->tcp, true);
     FIXTURE_WAIT(&fixture, fixture.nodes[2].down[TRANSPORT_RPC][2] == 1);
     FIXTURE_WAIT(&fixture, fixture.nodes[2].down[TRANSPORT_RAFT][2] == 1);
 }

@@ -1,5 +1,4 @@
 /* Tests the spare connections. tests/wan/run-narrow.sh has paths that really are narrow. */
-#include <linux/filter.h>
 #include <netinet/tcp.h>
 #include <sys/socket.h>
 
@@ -52,13 +51,9 @@ static unsigned segment_size_of(enum transport_channel channel)
 
 static void drop_acknowledgements(enum transport_channel channel)
 {
-    struct sock_filter drop = BPF_STMT(BPF_RET | BPF_K, 0);
-    struct sock_fprog program = {1, &drop};
-
     FIXTURE_WAIT(&fixture,
                  dial_of(channel)->conn->flight.last.acked_size == dial_of(channel)->conn->written);
-    ck_assert_int_eq(
-        setsockopt(fd_of(channel), SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program), 0);
+    fixture_set_deaf(&dial_of(channel)->conn->tcp, true);
 }
 
 START_TEST(forgotten_connections_are_replaced_although_one_is_idle)
@@ -134,8 +129,7 @@ START_TEST(a_stall_that_ends_by_itself_holds_back_spares)
     fixture_send(&fixture, 0, TRANSPORT_RAFT, 1, 1, 50);
     FIXTURE_WAIT(&fixture, flight->state == FLIGHT_STALLED);
     FIXTURE_WAIT(&fixture, transport_unacked_since_ms(alpha->transport, 2) == 0);
-    ck_assert_int_eq(
-        setsockopt(fd_of(TRANSPORT_RAFT), SOL_SOCKET, SO_DETACH_FILTER, &(int){0}, sizeof(int)), 0);
+    fixture_set_deaf(&dial_of(TRANSPORT_RAFT)->conn->tcp, false);
     FIXTURE_WAIT(&fixture, peer->backoff_ms > 0);
 
     peer->backoff_ms = UINT32_MAX;
