@@ -191,13 +191,19 @@ START_TEST(held_requests_are_taken_together)
 }
 END_TEST
 
+/* Each batch has a class that was never timed, because costly requests get smaller batches, and on
+ * a busy machine any request can take long. */
 START_TEST(more_are_taken_when_many_wait)
 {
     unsigned count = 17, noted = count + 6;
 
     fixture_block_worker();
     for (unsigned i = 0; i < count; i++) {
-        post_gathering(i + 1, true);
+        struct request *request = request_of(i + 1, note);
+
+        request->gathers = true;
+        request->cost_class = 1 + i / BACKLOG_BATCH_MAX;
+        ck_assert(workers_post(fixture.node.workers, request, WORKERS_FAST));
     }
     fixture_release_worker();
     ck_assert(fixture_until(all_noted, &noted));
