@@ -162,12 +162,12 @@ check "the released module works with nodes of both builds" keys_work "$released
 check "and this build's module" keys_work "$current"
 
 # --- what the release does not know
-limit() { # DURATION: asks beta, which is in region west
+limit() { # DURATION: asks beta, which is in region west, unless that is slow to answer
     QUADHSM_CONFIG=$work/admin/west.yaml "$current/quadhsm" partition policy apps --max-staleness "$1" \
         --password-file "$so_password"
 }
 { cat "$work/admin/client.yaml" && echo "region: west"; } >"$work/admin/west.yaml"
-check "a partition gets a maximum staleness" limit 1h
+check "a partition gets a maximum staleness" wait_for 60 limit 1h
 
 # --- one node goes back, then all
 load_start
